@@ -63,6 +63,10 @@ internal sealed class ChangingFiles(
 
     // A program that keeps a file open may go on at any moment.
     private static readonly TimeSpan ShortestQuiet = TimeSpan.FromSeconds(2);
+
+    // A file that waits for the interval has stopped changing after twice its longest pause, within these limits.
+    private static readonly TimeSpan ShortestRest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(5);
     private readonly Dictionary<TreePath, Change> _waiting = [];
     private readonly Dictionary<TreePath, Copy> _copied = [];
 
@@ -148,18 +152,21 @@ internal sealed class ChangingFiles(
     /// <remarks>Files that wait for the interval go together, so that rotated ones are of one moment.</remarks>
     public Scope TakeForRun(DateTimeOffset now)
     {
+        var isAnyDue = _waiting.Any(file => IsLimited(file.Key, file.Value) && DueOf(file.Key, file.Value) <= now);
         var isOver = _lastRound + interval <= now
-            && (DeletionsDue <= now || _waiting.Any(file => IsLimited(file.Key, file.Value) && DueOf(file.Key, file.Value) <= now));
+            && (DeletionsDue <= now || _waiting.Any(file => IsLimited(file.Key, file.Value) && LatestOf(file.Key, file.Value) <= now));
         var taken = Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now || GoesAlong(file.Key, file.Value)).Select(file => file.Key)], now);
-        if (!isOver) return taken;
-        taken = Scope.Of(taken.Items!.Concat(_deleted));
-        foreach (var path in _deleted.Select(item => item.Path).Where(_copied.ContainsKey)) _copied[path] = _copied[path] with { At = now };
-        _deleted.Clear();
-        _lastRound = now;
-        return taken;
+        if (!isOver && !isAnyDue) return taken;
+        var busy = _waiting.Where(file => !isOver && IsLimited(file.Key, file.Value)).Select(file => file.Key.Parent).ToHashSet();
+        var deleted = _deleted.Where(item => !IsBelowAny(item, busy)).ToList();
+        foreach (var path in deleted.Select(item => item.Path).Where(_copied.ContainsKey)) _copied[path] = _copied[path] with { At = now };
+        _deleted.ExceptWith(deleted);
+        if (isOver) _lastRound = now;
+        return Scope.Of(taken.Items!.Concat(deleted));
 
         bool GoesAlong(TreePath path, Change file) =>
-            IsLimited(path, file) ? isOver && _copied[path].At + distance(_copied[path].Size) <= now : file.Size < SmallSize;
+            !IsLimited(path, file) ? file.Size < SmallSize
+            : (isOver || (isAnyDue && file.Last + ShortestRest <= now)) && _copied[path].At + distance(_copied[path].Size) <= now;
     }
 
     /// <summary>Takes all waiting files.</summary>
@@ -207,17 +214,21 @@ internal sealed class ChangingFiles(
     // What a deleted file held may have moved to a waiting one beside or above it, as a branch does to git's packed references.
     private bool TryDefer(ScopeItem deleted, HashSet<TreePath> busy, DateTimeOffset now)
     {
-        if (_deleted.Count >= MaxRemembered || !deleted.Path.Parent.AndAbove().Append(TreePath.Root).Any(busy.Contains)) return false;
+        if (_deleted.Count >= MaxRemembered || !IsBelowAny(deleted, busy)) return false;
         if (_deleted.Count == 0) _firstDeletion = now;
         _deleted.Add(deleted);
         if (_waiting.TryGetValue(deleted.Path, out var file) && !IsLimited(deleted.Path, file)) _waiting.Remove(deleted.Path);
         return true;
     }
 
+    private static bool IsBelowAny(ScopeItem item, HashSet<TreePath> directories) =>
+        item.Path.Parent.AndAbove().Append(TreePath.Root).Any(directories.Contains);
+
     private bool MustWait(TreePath path, FileActivity activity, DateTimeOffset now)
     {
-        var first = _waiting.Remove(path, out var before) ? before.First : now;
-        var file = new Change(first, now, activity.Size, activity.IsOpen);
+        var file = new Change(now, now, activity.Size, activity.IsOpen);
+        if (_waiting.Remove(path, out var before)) file = file.After(before) with { First = before.First };
+        else if (RecentCopies(path, file) > 0) file = file.After(_copied[path].Saved);
         if (DueOf(path, file) <= now)
         {
             Remember(path, file, now);
@@ -231,6 +242,16 @@ internal sealed class ChangingFiles(
     private WaitingFile Describe(TreePath path, Change file) => new(path, file.Size, file.First, NotBefore(path, file, file.First + longest(file.Size)));
 
     private DateTimeOffset DueOf(TreePath path, Change file)
+    {
+        var latest = LatestOf(path, file);
+        if (!IsLimited(path, file)) return latest;
+        var rest = TimeSpan.FromTicks(Math.Clamp(2 * file.Pause.Ticks, ShortestRest.Ticks, LongestRest.Ticks));
+        var atRest = new[] { file.Last + rest, file.Last + LongestQuiet(file.Size), _copied[path].At + distance(_copied[path].Size) }.Max();
+        return atRest < latest ? atRest : latest;
+    }
+
+    // When it is due, unless it waits for the interval and stops changing before.
+    private DateTimeOffset LatestOf(TreePath path, Change file)
     {
         Copy? last = _copied.TryGetValue(path, out var copy) ? copy : null;
         var quiet = last is { } busy && IsBusy(busy, file) ? QuietTime(file.Size, busy.InARow) : file.IsOpen ? ShortestQuiet : TimeSpan.Zero;
@@ -284,7 +305,7 @@ internal sealed class ChangingFiles(
     private void Remember(TreePath path, Change file, DateTimeOffset now)
     {
         _copied[path] = new Copy(now, file.Size, _copied.TryGetValue(path, out var last) && IsBusy(last, file) ? last.InARow + 1 : 1,
-            Math.Min(RecentCopies(path, file) + 1, PromptCopies + 1));
+            Math.Min(RecentCopies(path, file) + 1, PromptCopies + 1), file);
         if (_copied.Count <= MaxRemembered) return;
         // A file that was copied long ago is like a new one when it changes again.
         foreach (var old in _copied.OrderBy(copy => copy.Value.At).Take(MaxRemembered / 2).ToArray()) _copied.Remove(old.Key);
@@ -297,7 +318,13 @@ internal sealed class ChangingFiles(
         return [.. items.Select(item => item.Path).Where(files.Contains).Union(files.Where(path => Array.Exists(deep, path.IsBelow)))];
     }
 
-    private readonly record struct Change(DateTimeOffset First, DateTimeOffset Last, long Size, bool IsOpen);
+    private readonly record struct Change(DateTimeOffset First, DateTimeOffset Last, long Size, bool IsOpen)
+    {
+        // The longest time between two of its recent changes.
+        public TimeSpan Pause { get; init; }
 
-    private readonly record struct Copy(DateTimeOffset At, long Size, int InARow, int Recent);
+        public Change After(Change earlier) => this with { Pause = Last - earlier.Last > earlier.Pause ? Last - earlier.Last : earlier.Pause };
+    }
+
+    private readonly record struct Copy(DateTimeOffset At, long Size, int InARow, int Recent, Change Saved);
 }

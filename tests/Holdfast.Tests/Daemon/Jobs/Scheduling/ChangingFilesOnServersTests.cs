@@ -50,6 +50,9 @@ public sealed class ChangingFilesOnServersTests
                 new[] { Change(name, first), Change(name, first + 10), Change(name, first + 20) }
             );
 
+        foreach (var at in Enumerable.Range(9, 22).Select(i => i * 10))
+            Assert.False(Change("dump.0", at) | Change("dump.1", at));
+
         Assert.Empty(_files.TakeForRun(Start.AddSeconds(300)).Items!);
         Assert.Equal(
             ["dump.0", "dump.1"],
@@ -148,13 +151,41 @@ public sealed class ChangingFilesOnServersTests
 
         Assert.Empty(_files.Add(Deleted(name, isDirectory), Start.AddSeconds(40)).Items!);
 
-        Assert.Empty(_files.TakeForRun(Start.AddSeconds(50)).Items!);
-        Assert.Equal(Start.AddSeconds(310), _files.NextDue);
+        Assert.Empty(_files.TakeForRun(Start.AddSeconds(45)).Items!);
+        Assert.Equal(Start.AddSeconds(50), _files.NextDue);
         Assert.Equal(
             [new(TreePath.From("git/packed-refs"), false), new ScopeItem(TreePath.From(name), isDirectory)],
-            _files.TakeForRun(Start.AddSeconds(310)).Items!
+            _files.TakeForRun(Start.AddSeconds(50)).Items!
         );
         Assert.Equal((0, null), (_files.Count, _files.NextDue));
+    }
+
+    [Theory]
+    [InlineData(10, 30)]
+    [InlineData(60, 120)]
+    [InlineData(1000, 300)]
+    public void A_document_that_is_no_longer_edited_does_not_wait_for_the_hour(int pause, int rest)
+    {
+        var files = ChangingFiles.OfJob(TimeSpan.FromHours(1), isRemote: true);
+
+        var prompt = Enumerable
+            .Range(0, 3)
+            .Count(i => files.Add(Changed("text"), Start.AddSeconds(i * pause)).Items!.Count > 0);
+
+        Assert.Equal((2, Start.AddSeconds((2 * pause) + rest)), (prompt, files.NextDue));
+        Assert.Equal(["text"], NamesOf(files.TakeForRun(files.NextDue!.Value)));
+    }
+
+    [Fact]
+    public void A_file_that_stops_changing_leaves_a_busy_one_and_its_deletions_waiting()
+    {
+        foreach (var at in new[] { 0, 10, 20 })
+            Assert.Equal((at < 20, at < 20), (Change("git/index", at), Change("git/packed-refs", at)));
+        Change("git/packed-refs", 40);
+        Assert.Empty(_files.Add(Deleted("git/refs/topic"), Start.AddSeconds(40)).Items!);
+
+        Assert.Equal(["git/index"], NamesOf(_files.TakeForRun(Start.AddSeconds(50))));
+        Assert.Equal(["git/packed-refs", "git/refs/topic"], NamesOf(_files.TakeForRun(Start.AddSeconds(80))));
     }
 
     [Fact]
