@@ -270,44 +270,55 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         CancellationToken cancellation
     )
     {
-        var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>());
+        var planned = new List<Outcome>();
         // Directories after what is in them.
         foreach (var row in gone.Where(row => !row.IsDirectory).Concat(gone.Where(row => row.IsDirectory).Reverse()))
         {
-            var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
             var operation = new Operation
             {
                 Seq = run.Next(),
-                Kind = kind,
+                Kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove,
                 Path = row.Path,
                 Baseline = row,
+                Destination = row.AsSeen(row.Destination),
                 Reason = reason,
             };
-            outcomes.Add(
-                await RemoveAsync(
-                    operation with
-                    {
-                        Destination = row.AsSeen(row.Destination),
-                    },
-                    await run.IdAsync(cancellation),
-                    cancellation
-                )
-            );
-            // What failed is tried again later. What was changed in the destination is no longer ours.
-            var stays = outcomes[^1].Kind is OutcomeKind.Failed or OutcomeKind.Skipped;
+            planned.Add(await TryAsync(operation, ExamineAsync, cancellation));
+        }
+        var id = await run.OpenAsync(Own!, [.. planned.Where(IsPlanned).Select(one => one.Operation)], cancellation);
+        var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>());
+        foreach (var one in planned)
+        {
+            outcomes.Add(IsPlanned(one) ? await TryAsync(one.Operation, DiscardAsync, cancellation) : one);
             if (outcomes[^1].IsLacking)
                 break;
+            // What failed is tried again later. What was changed in the destination is no longer ours.
+            var (row, stays) = (
+                one.Operation.Baseline!,
+                outcomes[^1].Kind is OutcomeKind.Failed or OutcomeKind.Skipped
+            );
             changes.Add(
-                new BaselineChange(
-                    row.Path,
-                    row.IsDirectory,
-                    stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null
-                )
+                new(row.Path, row.IsDirectory, stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null)
             );
         }
-        await run.CommitAsync(Own!, outcomes, changes, cancellation);
+        await run.CloseAsync(Own!, outcomes, changes);
         HasDeleted = true;
         return !outcomes[^1].IsLacking;
+
+        static bool IsPlanned(Outcome outcome) => outcome.Kind == OutcomeKind.Planned;
+
+        async Task<Outcome> DiscardAsync(Operation operation, CancellationToken token)
+        {
+            var there = operation.Destination!;
+            var done = new Outcome(operation, OutcomeKind.Done) { Before = there };
+            if (!there.IsDirectory)
+                return done with
+                {
+                    TrashPath = await store.GetCapability<ITrashStore>()!.DiscardAsync(there, id, token),
+                };
+            await store.DeleteAsync(there, token);
+            return done;
+        }
     }
 
     /// <summary>Deletes what the plan of a purge lists, whatever holds it. Somebody has approved that.</summary>
@@ -344,38 +355,47 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         await state.Snapshots.PurgeAsync(store.Facts.Uuid, plan.Path, cancellation, plan.Only);
     }
 
-    private async Task<Outcome> RemoveAsync(Operation operation, string run, CancellationToken cancellation)
+    // A removal is planned only for the recorded copy.
+    private async Task<Outcome> ExamineAsync(Operation operation, CancellationToken cancellation)
     {
         var row = operation.Baseline!;
-        try
-        {
-            var there = await store.StatAsync(row.Path, cancellation);
-            const string Changed = "it was changed since it was backed up";
-            if (there?.Kind != row.Kind || (!row.IsDirectory && there.Size != row.Size))
-                return new Outcome(operation, OutcomeKind.Changed, Changed);
-            // Snapshots may need it, and only its content tells whether it is still the recorded copy.
-            var isRetimed = !row.IsDirectory && !store.Facts.Fidelity.SameMtime(there.Mtime, row.Destination.Mtime);
-            if (isRetimed && (row.IsDamaged || !await HasContentAsync(there, row, cancellation)))
-                return new Outcome(operation, OutcomeKind.Changed, Changed);
-            // In a backup that was copied to another disk it has another inode, and must keep its hash as a version.
-            operation = operation with
+        var there = await store.StatAsync(row.Path, cancellation);
+        const string Changed = "it was changed since it was backed up";
+        if (there?.Kind != row.Kind || (!row.IsDirectory && there.Size != row.Size))
+            return new Outcome(operation, OutcomeKind.Changed, Changed);
+        // Snapshots may need it, and only its content tells whether it is still the recorded copy.
+        var isRetimed = !row.IsDirectory && !store.Facts.Fidelity.SameMtime(there.Mtime, row.Destination.Mtime);
+        if (isRetimed && (row.IsDamaged || !await HasContentAsync(there, row, cancellation)))
+            return new Outcome(operation, OutcomeKind.Changed, Changed);
+        // In a backup that was copied to another disk it has another inode, and must keep its hash as a version.
+        return new Outcome(
+            operation with
             {
                 Destination = there,
                 Baseline = row with { Destination = Stamp.Of(there) },
-            };
-            var done = new Outcome(operation, OutcomeKind.Done) { Before = there };
-            if (!row.IsDirectory)
-                return done with
-                {
-                    TrashPath = await store.GetCapability<ITrashStore>()!.DiscardAsync(there, run, cancellation),
-                };
-            await store.DeleteAsync(there, cancellation);
-            return done;
+            },
+            OutcomeKind.Planned
+        );
+    }
+
+    private static async Task<Outcome> TryAsync(
+        Operation operation,
+        Func<Operation, CancellationToken, Task<Outcome>> step,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            return await step(operation, cancellation);
         }
         catch (PreconditionFailedException e)
         {
             // A directory has files of others, or some that are kept for longer.
-            return new Outcome(operation, row.IsDirectory ? OutcomeKind.Skipped : OutcomeKind.Changed, e.Message);
+            return new Outcome(
+                operation,
+                operation.IsOfDirectory ? OutcomeKind.Skipped : OutcomeKind.Changed,
+                e.Message
+            );
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {

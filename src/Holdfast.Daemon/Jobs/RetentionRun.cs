@@ -13,6 +13,7 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     private RunLifecycle? _lifecycle;
     private long _seq;
     private long _dropped;
+    private bool _isInDoubt;
 
     /// <summary>Says how many versions were deleted; null for none.</summary>
     public string? Summary =>
@@ -25,8 +26,32 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     /// <summary>The number of the next operation.</summary>
     public long Next() => ++_seq;
 
-    /// <summary>Returns the id of the run, and begins it if necessary.</summary>
-    public async ValueTask<string> IdAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Stores removals before they are applied. If that is interrupted, the next run of the job finds out which of
+    /// them took effect, as it does for its own.
+    /// </summary>
+    /// <returns>The id of the run.</returns>
+    public async Task<string> OpenAsync(SyncPair pair, IReadOnlyList<Operation> plan, CancellationToken cancellation)
+    {
+        var id = await IdAsync(cancellation);
+        await state.Runs.AddPlanAsync(id, plan, cancellation);
+        await state.Transfers.OpenAsync(new OpenTransfer(id, pair.Job, store.Uuid, []), cancellation);
+        return id;
+    }
+
+    /// <summary>Records how they ended.</summary>
+    public async Task CloseAsync(SyncPair pair, IReadOnlyList<Outcome> outcomes, IReadOnlyList<BaselineChange> changes)
+    {
+        var id = _lifecycle!.Run.Id;
+        await CommitAsync(pair, outcomes, changes, CancellationToken.None);
+        // A server may have carried out a request that failed.
+        _isInDoubt |= outcomes.Any(one => one is { Kind: OutcomeKind.Failed, IsLacking: false });
+        await state.Runs.DropPlanAsync(id, CancellationToken.None);
+        if (!_isInDoubt)
+            await state.Transfers.CloseAsync(id, CancellationToken.None);
+    }
+
+    private async ValueTask<string> IdAsync(CancellationToken cancellation)
     {
         _lifecycle ??= new RunLifecycle(
             state,
@@ -47,8 +72,7 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
         return _lifecycle.Run.Id;
     }
 
-    /// <summary>Records removed files.</summary>
-    public async Task CommitAsync(
+    private async Task CommitAsync(
         SyncPair? pair,
         IReadOnlyList<Outcome> outcomes,
         IReadOnlyList<BaselineChange> changes,

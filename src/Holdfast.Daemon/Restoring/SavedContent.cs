@@ -41,6 +41,12 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             && LooksLike(file, saved.Row)
         );
 
+    /// <summary>Whether a content is in the trash of a run that the record lacks.</summary>
+    public async ValueTask<bool> IsInUnknownTrashAsync(BaselineEntry row, CancellationToken cancellation) =>
+        await (await _unrecorded.FindInUnknownRunsAsync(row, cancellation))
+            .ToAsyncEnumerable()
+            .AnyAsync((place, token) => IsIntactAsync(place, row, token), cancellation);
+
     /// <summary>Opens the first intact place of a content.</summary>
     /// <exception cref="StoreException">There is none.</exception>
     public async ValueTask<IContentReader> OpenAsync(SavedEntry saved, CancellationToken cancellation)

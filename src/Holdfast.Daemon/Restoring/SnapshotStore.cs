@@ -317,7 +317,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
                 saved,
                 IsOther: true
             );
-        if (file is null && ListsStore && !IsExpected(saved))
+        if (
+            file is null
+            && ListsStore
+            && !IsExpected(saved)
+            && !(_request.WithDeleted && await _contents.IsInUnknownTrashAsync(saved.Row, cancellation))
+        )
             return null;
         if (_request.At is null && await Leftovers.IsOfGitAsync(saved.Row, cancellation))
             return null;

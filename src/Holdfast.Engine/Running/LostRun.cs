@@ -16,22 +16,45 @@ namespace Holdfast.Engine.Running;
 internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord last, TimeProvider time)
 {
     private const int ChunkSize = 1000;
+    private const int MaxUnknownRuns = 10;
 
     /// <summary>Records it.</summary>
     /// <returns>Whether it had changed anything.</returns>
     public async Task<bool> RecordAsync(SyncPair pair, CancellationToken cancellation)
     {
-        if (pair.Entries == 0 || await state.Runs.FindAsync(last.Run, cancellation) is not null)
+        if (pair.Entries == 0)
             return false;
+        var hasChanged = false;
+        var retention = request.Run with
+        {
+            Job = RunRecord.RetentionKind,
+            Kind = RunRecord.RetentionKind,
+            Source = null,
+        };
+        foreach (var removals in await FindRemovalsAsync(pair, cancellation))
+            hasChanged |= await RecordAsync(retention with { Id = removals.Key }, pair, [.. removals], cancellation);
+        if (await state.Runs.FindAsync(last.Run, cancellation) is not null)
+            return hasChanged;
         var outcomes = await FindAsync(pair, cancellation);
+        await HashAsync(outcomes, cancellation);
+        return await RecordAsync(request.Run with { Id = last.Run }, pair, outcomes, cancellation) || hasChanged;
+    }
+
+    private async Task<bool> RecordAsync(
+        RunRecord run,
+        SyncPair pair,
+        List<Outcome> outcomes,
+        CancellationToken cancellation
+    )
+    {
         if (outcomes.Count == 0)
             return false;
-        await HashAsync(outcomes, cancellation);
-        var run = request.Run with { Id = last.Run, Started = last.Started };
+        run = run with { Started = last.Started };
         var lifecycle = new RunLifecycle(state, run, time);
         await lifecycle.BeginAsync(cancellation);
         await state.Runs.MoveToEndAsync(request.Run.Id, cancellation);
-        foreach (var chunk in outcomes.Chunk(ChunkSize))
+        var numbered = outcomes.Select((one, index) => one with { Operation = one.Operation with { Seq = index + 1 } });
+        foreach (var chunk in numbered.Chunk(ChunkSize))
         {
             await state.Runs.AddOperationsAsync(run.Id, [.. chunk.Select(one => one.Operation)], cancellation);
             await state.Runs.CommitAsync(run.Id, pair, chunk, [.. chunk.SelectMany(ChangesOf)], cancellation);
@@ -40,6 +63,41 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         await lifecycle.EndAsync(ended);
         return true;
     }
+
+    // Retention moves the copies of deleted files to the trash, in runs of its own that leave no writer record.
+    private async Task<ILookup<string, Outcome>> FindRemovalsAsync(SyncPair pair, CancellationToken cancellation)
+    {
+        var found = new List<(string Run, Outcome Outcome)>();
+        var trash = request.KeepsVersions ? request.Destination.GetCapability<ITrashStore>() : null;
+        var runs = await (trash is null ? [] : await trash.ListTrashAsync(cancellation))
+            .Select(one => one.Run)
+            .ToAsyncEnumerable()
+            .Where(async (run, token) => run != last.Run && await state.Runs.FindAsync(run, token) is null)
+            .ToListAsync(cancellation);
+        var both = runs.Count == 0 ? AsyncEnumerable.Empty<(BaselineEntry?, Entry?)>() : JoinAsync(pair, cancellation);
+        await foreach (var (row, there) in both)
+        {
+            if (row is not { GoneAt: > 0, IsDirectory: false } || (there is not null && IsCopy(there, row)))
+                continue;
+            foreach (var run in runs.OrderDescending(StringComparer.Ordinal).Take(MaxUnknownRuns))
+            {
+                if (await trash!.FindAsync(run, Was(row), cancellation) is not { } place)
+                    continue;
+                found.Add((run, Done(row, null, "found in the trash") with { TrashPath = place }));
+                break;
+            }
+        }
+        return found.ToLookup(one => one.Run, one => one.Outcome);
+    }
+
+    private IAsyncEnumerable<(BaselineEntry?, Entry?)> JoinAsync(SyncPair pair, CancellationToken cancellation) =>
+        SortedStreams.JoinAsync(
+            state.Baselines.ReadAsync(pair, Scope.All, cancellation),
+            request.Destination.ListAsync(ListRequest.Everything, cancellation),
+            (row, entry) =>
+                CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
+            cancellation
+        );
 
     // The source may never have these contents again, so only their copies can give the hashes that checks need.
     private Task HashAsync(List<Outcome> outcomes, CancellationToken cancellation) =>
@@ -120,14 +178,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var (outcomes, missing, unknown) = (new List<Outcome>(), new List<BaselineEntry>(), new List<Entry>());
         var (touched, alike) = (new HashSet<TreePath> { TreePath.Root }, new List<(BaselineEntry Row, Entry Found)>());
         var isSameDisk = false;
-        var both = SortedStreams.JoinAsync(
-            state.Baselines.ReadAsync(pair, Scope.All, cancellation),
-            request.Destination.ListAsync(ListRequest.Everything, cancellation),
-            (row, entry) =>
-                CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
-            cancellation
-        );
-        await foreach (var (row, found) in both)
+        await foreach (var (row, found) in JoinAsync(pair, cancellation))
         {
             if (row is null && found is { Kind: not EntryKind.Special, Path.IsRoot: false })
                 unknown.Add(found);
@@ -167,7 +218,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         outcomes.AddRange(
             FindAdded(outcomes, missing, unknown, await FindNewAsync(pair, unknown, isSameDisk, cancellation))
         );
-        return [.. outcomes.Select((one, index) => one with { Operation = one.Operation with { Seq = index + 1 } })];
+        return outcomes;
     }
 
     // New files of a backup that no other job writes to. Without them, the files that it replaced may be of no use.

@@ -72,6 +72,27 @@ public sealed class UnfinishedRunTests : IDisposable
     }
 
     [Fact]
+    public async Task Deleted_files_that_a_lost_retention_moved_to_the_trash_come_back()
+    {
+        _stage.Configure("keep: { days: 30, deleted: 2d }");
+        await SaveAsync("stays", "old");
+        var saved = _stage.Tree("data");
+        File.Delete(_stage.Place("data/old"));
+        await _stage.DayAsync();
+        _stage.Time.Advance(TimeSpan.FromDays(2));
+        await RunWithoutCatalogAsync();
+        Assert.False(File.Exists(_stage.Place("one/old")));
+        Directory.Delete(_stage.Place("state"), true);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--everything", "--to", "./all");
+        await SaveAsync("old");
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "2", "--to", "./first");
+
+        Assert.Equal(saved, _stage.Tree("all"));
+        Assert.Equal(saved, _stage.Tree("first"));
+    }
+
+    [Fact]
     public async Task A_restore_gives_the_last_snapshot_while_a_run_has_the_lock()
     {
         _stage.Write("data/file", "first");

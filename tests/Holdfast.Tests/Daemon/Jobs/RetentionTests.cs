@@ -5,6 +5,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
+using Holdfast.TestKit.Stores;
 
 namespace Holdfast.Tests.Daemon.Jobs;
 
@@ -46,6 +47,30 @@ public sealed class RetentionTests : IAsyncDisposable
         Assert.Equal(["first".Length, "second".Length], offered.Take(2).Select(one => one.Frees.Bytes));
         foreach (var one in offered) await one.Delete([one], DaemonFixture.None);
         Assert.Equal(kept.Split(' ').Select(content => (long)content.Length), await VersionsAsync());
+    }
+
+    [Theory]
+    [InlineData(StoreFault.Unavailable, false, new long[] { 1 })]
+    [InlineData(StoreFault.Unavailable, true, new long[] { 1, 2 })]
+    [InlineData(StoreFault.Transient, true, new long[] { 1, 2, 3 })]
+    public async Task The_next_run_records_what_an_interrupted_retention_moved_to_the_trash(StoreFault fault, bool tookEffect, long[] versions)
+    {
+        _job = _job with { Keep = new KeepRules { For = TimeSpan.FromDays(30), Deleted = TimeSpan.FromHours(1) } };
+        string[] names = ["a", "bb", "ccc"];
+        foreach (var name in names) await _lab.WriteAsync(_lab.Source, name, name);
+        await SaveAsync("stays");
+        Assert.Empty(await KeptAsync());
+        foreach (var name in names) await _lab.RemoveAsync(_lab.Source, name);
+        await SaveAsync(null);
+        _lab.Time.Advance(TimeSpan.FromHours(2));
+        var faulty = new FaultyStore(_lab.Destination, new Faults().Fail(StoreCall.Discard, nth: 2, fault, afterTheFact: tookEffect));
+
+        var error = await Record.ExceptionAsync(() => Retention().AfterAsync(_job, faulty, 0, DaemonFixture.None));
+        var next = await SaveAsync(null);
+
+        Assert.Equal(fault == StoreFault.Unavailable, error is StoreException);
+        Assert.Equal(RunState.Succeeded, next.State);
+        Assert.Equal(versions, await VersionsAsync());
     }
 
     [Fact]
@@ -136,9 +161,9 @@ public sealed class RetentionTests : IAsyncDisposable
     }
 
     // One file of one is a mass change here from the third state on.
-    private async Task<RunRecord> SaveAsync(string content)
+    private async Task<RunRecord> SaveAsync(string? content)
     {
-        await _lab.WriteAsync(_lab.Source, "f", content);
+        if (content is not null) await _lab.WriteAsync(_lab.Source, "f", content);
         _lab.Time.Advance(TimeSpan.FromMinutes(5));
         var questions = await Questions.OpenAsync(_lab.State, "backup", "legacy", DaemonFixture.None);
         var question = questions.Count > 0 ? questions[0] : null;
