@@ -134,6 +134,9 @@ internal static class RestoreHandler
             return (request, from);
         }
         var found = await names.FindAsync(text ?? SnapshotNames.Last, cancellation);
+        // Of several backups, the one at hand may be months old.
+        if (call.Has("backup") && text is null or SnapshotNames.Last && !Series.IsRepository(found.Copy.Pair.DestinationUuid))
+            await call.Sink.OutputAsync($"The last snapshot of this backup is of {found.Snapshot.Time:yyyy-MM-dd HH:mm:ss zzz}", cancellation);
         if (text is null && request is { IsExact: false, Path.IsRoot: true }
             && await (catalogs?.State ?? call.Services.State).Baselines.GoneAsync(found.Copy.Pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
             await call.Sink.OutputAsync($"The backup also has {HumanFormat.Of(gone.Files, "file")} that had been deleted in the source. To restore those too, add: --everything", cancellation);
