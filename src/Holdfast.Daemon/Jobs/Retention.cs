@@ -11,7 +11,7 @@ namespace Holdfast.Daemon.Jobs;
 internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<string> nextId, TimeProvider time)
 {
     /// <summary>The name and kind of its runs in the history.</summary>
-    public const string Kind = "retention";
+    public const string Kind = RunRecord.RetentionKind;
 
     /// <summary>Why files that the source no longer has are removed.</summary>
     public const string Gone = "not in the source for longer than keep.deleted";
@@ -63,6 +63,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
             plan ??= await RetentionPlan.ReadAsync(config, state, job, store, time, snapshots: 1000, cancellation);
             if (!plan.Rules.MayThin)
                 return 0;
+            // Its last intact version must stay.
+            if (await plan.FindAsync(file.Path, cancellation) is { IsMalformed: true })
+                continue;
             var versions = await plan
                 .Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation)
                 .TakeLast(4)

@@ -184,12 +184,28 @@ internal sealed record RetentionPlan(
         )
             Collapses.Note(current, good.Version.Was!.Size, good.Version.Span.Until);
         // Only a version that would go without a request is worth the lookup.
-        return
-            verdicts.LastOrDefault(one => !one.Version.WasDamaged) is { Code: <= RetentionReason.FirstVersion } newest
-            && (current ?? await FindAsync(last.Path, cancellation)) is { IsDamaged: true }
-            ? [.. verdicts.Select(one => one == newest ? one.With(RetentionReason.BeforeDamage) : one)]
+        if (verdicts.All(one => one.Code > RetentionReason.FirstVersion))
+            return verdicts;
+        current ??= await FindAsync(last.Path, cancellation);
+        var intact = current is { IsMalformed: true } ? await FindIntactHashAsync(last.Path, cancellation) : null;
+        var before = verdicts.LastOrDefault(one =>
+            !one.Version.WasDamaged && (intact?.Equals(one.Version.Hash) ?? current is { IsDamaged: true })
+        );
+        return before is { Code: <= RetentionReason.FirstVersion }
+            ? [.. verdicts.Select(one => one == before ? one.With(RetentionReason.BeforeDamage) : one)]
             : verdicts;
     }
+
+    // The last content of a database that was not damaged when it was saved.
+    private ValueTask<ContentHash?> FindIntactHashAsync(TreePath path, CancellationToken cancellation) =>
+        Deleter
+            .Pairs.ToAsyncEnumerable()
+            .SelectMany(pair =>
+                State.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            )
+            .Where(one => one.Row is { Kind: EntryKind.File, IsMalformed: false })
+            .Select(one => one.Row.Hash)
+            .LastOrDefaultAsync(cancellation);
 
     // Versions stay under the name that their file had.
     private async Task<BaselineEntry?> FindRenamedAsync(TrashedVersion last, CancellationToken cancellation)

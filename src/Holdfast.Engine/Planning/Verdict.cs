@@ -38,7 +38,7 @@ public enum RetentionReason
     /// <summary>Stays: it is from before a mass change that needs approval, may have lost its pin, or has inherited rules.</summary>
     Question,
 
-    /// <summary>Stays: it is the last one of a file whose copy is damaged.</summary>
+    /// <summary>Stays: it is the last intact one of a file whose copy is damaged.</summary>
     BeforeDamage,
 
     /// <summary>Stays: it is the last one before its file shrank to almost nothing.</summary>

@@ -553,6 +553,9 @@ internal sealed class SyncSteps(
                 ?? TransferJob.DefaultBatch,
             IsPinned = isPinned,
             KeepsVersions = request.KeepsVersions,
+            KeepsLastIntact =
+                request is { KeepsVersions: true, EmptiesSource: false, Destination.Facts.IsRepository: false }
+                && request.Destination.GetCapability<IVersionStore>() is not null,
             HiddenAcls =
                 request.Applied is not null
                 && request.Destination.GetCapability<IMetadataStore>() is { SetsAclsLater: true } server

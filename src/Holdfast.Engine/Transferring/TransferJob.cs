@@ -56,6 +56,9 @@ public sealed record TransferJob
     /// <summary>Whether what is replaced is kept as a version.</summary>
     public bool KeepsVersions { get; init; }
 
+    /// <summary>Whether retention keeps the last intact version of a database while its copy is damaged.</summary>
+    public bool KeepsLastIntact { get; init; }
+
     /// <summary>Whether the source of a copy that is adopted by its size and time is read, so that its record has a hash.</summary>
     public bool HashesAdopted { get; init; }
 

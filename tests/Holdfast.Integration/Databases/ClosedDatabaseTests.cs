@@ -105,6 +105,39 @@ public sealed class ClosedDatabaseTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_backup_saves_the_new_rows_of_a_damaged_database_and_keeps_its_last_intact_version()
+    {
+        const string Configuration = """
+            stores: { lab: { kind: local, path: lab }, copy: { kind: local, path: copy } }
+            jobs: { backup: { kind: backup, from: lab, to: copy, keep: { last: 1 } } }
+            """;
+        await File.WriteAllTextAsync(_lab.ConfigFile, Configuration, TestContext.Current.CancellationToken);
+        Execute("a.db", $"CREATE TABLE notes (text); {Rows}");
+        (await _lab.RunAsync("run")).Ended(0);
+        var intact = File.ReadAllBytes(_lab.Source("a.db"));
+        File.WriteAllBytes(_lab.Source("a.db"), [.. intact[..^PageSize], .. new byte[PageSize]]);
+
+        foreach (var note in new[] { "first", "second", "third" })
+        {
+            Execute("a.db", $"INSERT INTO notes VALUES ('{note}')");
+            (await _lab.RunAsync("run")).Ended(0);
+        }
+
+        Assert.Equal(File.ReadAllBytes(_lab.Source("a.db")), File.ReadAllBytes(_lab.Copy("a.db")));
+        Assert.Contains(
+            "damaged-database",
+            (await _lab.RunAsync("findings", "--json")).Output,
+            StringComparison.Ordinal
+        );
+        // Of three versions, the rule keeps the last one.
+        Assert.Contains(
+            "would delete 1 expired version",
+            (await _lab.RunAsync("plan", "backup")).Output,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
