@@ -229,7 +229,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var replaces = rules.Conflict == ConflictRule.Overwrite || saves;
         // An interrupted run may only have set the time. Then snapshots need this content, and only its hash tells.
         var mayBeRecorded = change.Baseline is { Hash: not null } row && row.Size == destination.Size;
-        var trustsTime = rules is { Check: CheckRule.Quick, ComparesAdopted: false } && !change.IsDestinationRead && !mayBeRecorded;
+        // A file with other hard links gets new metadata by being replaced, so it is not adopted unread.
+        var isCopiedAgain = !replaces && sameTime && HasOtherLinks(change) && MetadataDiff.OfFile(change, common) != MetadataParts.None;
+        var trustsTime = rules.Check == CheckRule.Quick && (!rules.ComparesAdopted || isCopiedAgain) && !change.IsDestinationRead && !mayBeRecorded;
 
         if (change.IsCopyCutShort) Touching(OperationKind.Replace, change, "the copy was cut short", sink);
         // A damaged compressed file cannot even be compared.
