@@ -102,6 +102,12 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         if (held is null)
             return;
         await work();
+        await WriteCatalogsAsync(time, cancellation);
+    }
+
+    /// <summary>Writes what was deleted so far to the catalogs. It needs the store's lock.</summary>
+    public async Task WriteCatalogsAsync(TimeProvider time, CancellationToken cancellation)
+    {
         // The catalogs of other parts belong to the nodes that have their leases.
         if (!HasDeleted || store.Facts.Division is not null)
             return;

@@ -148,21 +148,8 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         await plan.Deleter.WithLockAsync(
             async () =>
             {
+                await RemoveGoneAsync(job, plan, cancellation);
                 await using var run = new RetentionRun(state, store.Facts, nextId, time);
-                if (job.KindInfo.KeepsVersions)
-                    await RemoveStaleLogsAsync(plan, run, cancellation);
-                var age = await plan.FindDeletedAgeAsync(job.Keep.Deleted, cancellation);
-                // What could not be removed may be due again at once.
-                for (
-                    IReadOnlyList<BaselineEntry> tried = [];
-                    await plan.ListGoneAsync(age, 500, cancellation) is var gone
-                        && gone.ExceptBy(tried.Select(row => row.Path), row => row.Path).Any();
-                    tried = gone
-                )
-                {
-                    if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation))
-                        break;
-                }
                 await plan.Deleter.DropAsync(
                     plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired),
                     plan.Planner.IsTrash ? null : run,
@@ -192,6 +179,28 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         job.CopiesFiles
         && store.GetCapability<IVersionStore>() is not null
         && store.GetCapability<ITrashStore>() is not null;
+
+    // The catalog learns that they are versions before any is deleted. A new machine would take it for a lost copy.
+    private async Task RemoveGoneAsync(JobConfig job, RetentionPlan plan, CancellationToken cancellation)
+    {
+        await using var run = new RetentionRun(state, plan.Store.Facts, nextId, time);
+        if (job.KindInfo.KeepsVersions)
+            await RemoveStaleLogsAsync(plan, run, cancellation);
+        var age = await plan.FindDeletedAgeAsync(job.Keep.Deleted, cancellation);
+        // What could not be removed may be due again at once.
+        for (
+            IReadOnlyList<BaselineEntry> tried = [];
+            await plan.ListGoneAsync(age, 500, cancellation) is var gone
+                && gone.ExceptBy(tried.Select(row => row.Path), row => row.Path).Any();
+            tried = gone
+        )
+        {
+            if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation))
+                break;
+        }
+        await run.EndAsync();
+        await plan.Deleter.WriteCatalogsAsync(time, cancellation);
+    }
 
     // SQLite would apply the log of an earlier moment to the current copy of its database.
     private async Task RemoveStaleLogsAsync(RetentionPlan plan, RetentionRun run, CancellationToken cancellation)
