@@ -40,6 +40,8 @@ RUNS = 6
 class History(Program):
     """One source, its destination, and what the source was at each snapshot."""
 
+    jobs = JOBS
+
     def __init__(self, options, seed, directory):
         super().__init__(options.program, directory)
         self.chance = random.Random(seed)
@@ -47,7 +49,7 @@ class History(Program):
         self.accidents = random.Random(f"accidents {seed}")
         name = f"h{seed}-{os.getpid()}"
         self.files = options.files and options.files.replace("NAME", name)
-        self.job = self.chance.choice([job for job in JOBS if "backup" in job or not options.restic])
+        self.job = self.chance.choice([job for job in self.jobs if "backup" in job or not options.restic])
         self.log, self.manifests, self.is_damaged = [self.job], {}, False
         # New paths that a lost run may have copied. Nothing tells them from the files of others.
         self.unrecorded = set()
@@ -116,7 +118,7 @@ class History(Program):
     def lose_a_run(self, duration):
         """The state is lost in the middle of a run, and sometimes the source too. The backup goes on."""
         if self.files and not self.restic:
-            self.kill_at_a_rename(self.accidents.randint(1, 6))
+            self.kill_at("renameat2", self.accidents.randint(1, 6))
         else:
             self.kill_a_run(self.accidents.uniform(0.5, 1) * duration)
         self.lose_state()
@@ -148,11 +150,11 @@ class History(Program):
         if code == 0:
             expect(differences(self.manifests[number], manifest(os.fsencode(self.source))), "the source is not back")
 
-    def kill_at_a_rename(self, number):
-        """Kills a run when one of its threads begins that many renames."""
-        tracer = ["strace", "-f", "-o", os.devnull, "-e", "trace=renameat2"]
-        self.start("run", under=[*tracer, "-e", f"inject=renameat2:signal=KILL:when={number}"]).communicate(timeout=300)
-        self.log.append(f"killed at rename {number}")
+    def kill_at(self, call, number):
+        """Kills a run when one of its threads begins that many system calls of a kind."""
+        tracer = ["strace", "-f", "-o", os.devnull, "-e", f"trace={call}"]
+        self.start("run", under=[*tracer, "-e", f"inject={call}:signal=KILL:when={number}"]).communicate(timeout=300)
+        self.log.append(f"killed at {call} {number}")
 
     def kill_a_run(self, seconds):
         process = self.start("run")
@@ -247,7 +249,7 @@ class History(Program):
         expect([f"{(added, removed)} instead of {wanted}"] * ((added, removed) != wanted), "diff counts wrongly")
 
 
-def main():
+def main(model):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
     parser.add_argument("store")
@@ -255,8 +257,8 @@ def main():
     parser.add_argument("--untrusted", action="store_true")
     parser.add_argument("--listed", action="store_true")
     parser.add_argument("--restic", nargs=2)
-    return try_seeds(parser, History)
+    return try_seeds(parser, model)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(History))

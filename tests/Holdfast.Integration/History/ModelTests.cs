@@ -37,6 +37,14 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void Snapshots_of_a_list_of_sources_are_restored_as_they_were() =>
         Check($"kind: local, path: {_directory.Path}/NAME", _directory.Path, "--listed");
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public void Snapshots_that_the_rules_keep_outlast_months_of_killed_retention()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/faketime"), "needs the package faketime");
+        Run("months.py", [$"kind: local, path: {_directory.Path}/NAME", "--files", $"{_directory.Path}/NAME"]);
+    }
+
     // Histories that went wrong once. Other changes in tree.py give these seeds other histories.
     [Theory]
     [InlineData("12")]
