@@ -315,16 +315,20 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
     {
         var clock = new ClockCorrection(WasClockWrong(connection, leg) ? Runs.Starts(connection) : []);
         var end = SnapshotRows.Nanoseconds(DateTimeOffset.FromUnixTimeSeconds(second)) + 1_000_000_000;
+        var listed = SnapshotRows.One(
+            connection
+                .Prepare(SnapshotRows.Select + "AND time_ns < ?2 ORDER BY time_ns DESC, number DESC LIMIT 1")
+                .Bind(1, leg)
+                .Bind(2, end)
+        );
         var found = clock.IsEmpty
-            ? SnapshotRows.One(
-                connection
-                    .Prepare(SnapshotRows.Select + "AND time_ns < ?2 ORDER BY time_ns DESC, number DESC LIMIT 1")
-                    .Bind(1, leg)
-                    .Bind(2, end)
-            )
+            ? listed
             : SnapshotRows
                 .All(connection.Prepare(SnapshotRows.Select + "ORDER BY number DESC").Bind(1, leg))
                 .Find(snapshot => HasBegun(snapshot.Time));
+        // Which clock was wrong is a guess, and must not hide a snapshot that is listed with that time.
+        if (listed?.Number > found?.Number)
+            return new FoundSnapshot(listed!) { Alternative = found!.Number };
         // If all snapshots up to that time were forgotten, the oldest one that is left is the nearest.
         if (found is null)
             return SnapshotRows.From(connection, leg, 1) is { Gap: { } before } oldest && HasBegun(before.Time)

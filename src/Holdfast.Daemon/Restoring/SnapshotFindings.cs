@@ -286,6 +286,12 @@ internal static class SnapshotFindings
             var name = NameOf(snapshot, request.At!.Value);
             if (found.IsSubstitute)
                 yield return Of(Doubtful, OfSubstitute(snapshot, request.At.Value), "see: holdfast snapshots");
+            if (found.Alternative is { } other)
+                yield return Of(
+                    Doubtful,
+                    $"the clock was wrong in some runs; this is {name}, and if its time is wrong, you want snapshot {other}",
+                    "name the snapshot by its number; see: holdfast snapshots"
+                );
             if (snapshot.IsChanging)
                 yield return Of(
                     Note,

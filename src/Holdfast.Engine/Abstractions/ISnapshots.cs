@@ -5,7 +5,11 @@ namespace Holdfast.Engine.Abstractions;
 /// <summary>The snapshot that stands for a time.</summary>
 /// <param name="Snapshot">The last one that began in or before that second.</param>
 /// <param name="IsSubstitute">Whether it is only the nearest one, because the right one was forgotten.</param>
-public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false);
+public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false)
+{
+    /// <summary>The number of the right one if the clock was wrong when this one was made; null without such a doubt.</summary>
+    public long? Alternative { get; init; }
+}
 
 /// <summary>What a store keeps of an entry from the time before it, or a directory above it, was renamed.</summary>
 /// <param name="Path">The name that it had. Other files that had it before or after are not included.</param>

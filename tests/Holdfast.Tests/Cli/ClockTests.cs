@@ -112,6 +112,25 @@ public sealed class ClockTests : IDisposable
     }
 
     [Fact]
+    public async Task Many_runs_with_a_wrong_clock_do_not_hide_the_few_after_them()
+    {
+        _stage.Write("data/f.txt", "before");
+        await _stage.DayAsync();
+        await WrongAsync(400, async run =>
+        {
+            _stage.Write("data/f.txt", $"meanwhile {run}");
+            await _stage.RunAsync(ExitCode.Done, "run");
+        });
+        _stage.Write("data/f.txt", "after");
+        await _stage.DayAsync();
+
+        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--at", "1h", "--to", "./back");
+
+        Assert.Equal(["f.txt=after"], _stage.Tree("back"));
+        Assert.Contains("you want snapshot 1", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_jump_is_told_once_with_what_to_do()
     {
         _stage.Write("data/f.txt", "one");
