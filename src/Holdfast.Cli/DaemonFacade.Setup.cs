@@ -11,6 +11,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Cli;
 
@@ -105,6 +106,13 @@ internal sealed partial class DaemonFacade
         try
         {
             await using var store = await services.Stores.ForTest(readable).OpenAsync(name, null, false, cancellation);
+            // A job that is added without reading it would lack its filters and rules.
+            if (await UnopenedRepository.IsAsync(store, cancellation))
+                throw new CommandException(
+                    ExitCode.StoreUnavailable,
+                    $"{store.Facts.Location} is a repository in restic's format; nothing was changed. Add it to {sources.File} "
+                        + "as a store with 'format: restic' and its 'password', and give the name of that store as the destination"
+                );
             await StoreRecords.ReadSteadyAsync(services.State, context.Time, store, cancellation);
             return request with
             {

@@ -14,6 +14,10 @@ public static class UnopenedRepository
         && await store.StatAsync(TreePath.From("keys"), cancellation) is { IsDirectory: true }
         && await store.StatAsync(TreePath.From("snapshots"), cancellation) is { IsDirectory: true };
 
+    /// <summary>Whether a store is one, and no copy of one that a job has made.</summary>
+    public static async ValueTask<bool> IsAsync(IStore store, CancellationToken cancellation) =>
+        !StoreFacts.IsMarker(store.Facts.Uuid) && await IsAtAsync(store, cancellation);
+
     /// <summary>Refuses a run that would put readable files into one. A copy of a repository may continue.</summary>
     internal static async ValueTask<Refusal?> CheckAsync(RunRequest request, CancellationToken cancellation)
     {

@@ -313,6 +313,19 @@ public sealed class BackupCommandTests : IDisposable
         Assert.False(Path.Exists(Config) || Path.Exists(Secrets));
     }
 
+    [Fact]
+    public async Task A_repository_that_is_not_configured_gets_no_job()
+    {
+        foreach (var name in new[] { "config", "keys/1", "snapshots/2" })
+            Write($"mnt/disk/{name}", "encrypted");
+
+        var (exitCode, _, error) = await RunAsync("backup", "photos", "../mnt/disk");
+
+        Assert.Equal(6, exitCode);
+        Assert.Contains("'format: restic'", error, StringComparison.Ordinal);
+        Assert.False(Path.Exists(Config));
+    }
+
     [Theory]
     [InlineData("photos", "usage")]
     [InlineData("photos missing ../mnt/disk", "directory not found")]

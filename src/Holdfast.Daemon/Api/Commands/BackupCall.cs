@@ -104,14 +104,11 @@ internal static class BackupCall
         }
     }
 
-    private static async Task<bool> IsRepositoryAsync(IStore store, CancellationToken cancellation) =>
-        !StoreFacts.IsMarker(store.Facts.Uuid) && await UnopenedRepository.IsAtAsync(store, cancellation);
-
     private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
     {
         var services = call.Services;
         await using var store = await services.Restorer.OpenAsync(StoreLocation.Backup, writable: false, cancellation);
-        if (await IsRepositoryAsync(store, cancellation))
+        if (await UnopenedRepository.IsAsync(store, cancellation))
             throw new UsageException(
                 $"{store.Facts.Location} is a repository in restic's format; add: --password-file FILE"
             );
