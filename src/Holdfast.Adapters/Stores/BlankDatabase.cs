@@ -62,7 +62,7 @@ internal static class BlankDatabase
     }
 
     private static StoreException Damaged(string store, Entry file, string cause) =>
-        CaptureErrors.Translate(new CaptureException(CaptureFault.Damaged, cause), store, file.Path);
+        CaptureErrors.Translate(new CaptureException(CaptureFault.Damaged, cause), store, file.Path, isUnusable: true);
 
     // A database that was encrypted has no page that can be read.
     private static bool HasPage(ReadOnlySpan<byte> start)

@@ -89,6 +89,9 @@ public class StoreException : IOException
     /// <summary>Whether a file of a source breaks the rules of its own format.</summary>
     public bool IsMalformed { get; init; }
 
+    /// <summary>Whether no program can open that file any more.</summary>
+    public bool IsUnusable { get; init; }
+
     /// <summary>Whether no new entry can be created in the same directory either.</summary>
     public bool IsOfDirectory { get; init; }
 }

@@ -34,16 +34,17 @@ internal sealed class FileTransfer(TransferJob job)
     {
         try { return await StageContentAsync(operation, directory, cancellation); }
         // A database in use is checked while it is read. A damaged one is better than none.
-        catch (StoreException e) when (e.IsMalformed && !LosesIntact(operation) && _source.GetCapability<IRemoteStore>() is null)
+        catch (StoreException e) when (e.IsMalformed && (!ReplacesIntact(operation) || MayBeInUse(operation, e)) && _source.GetCapability<IRemoteStore>() is null)
         {
             return await StageContentAsync(operation with { Source = operation.Source! with { IsUncheckedDatabase = true } }, directory, cancellation);
         }
     }
 
+    private static bool ReplacesIntact(Operation operation) => operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } };
+
     // An application can go on writing to a damaged database for months. One that has shrunk may have lost more than it has gained.
-    private bool LosesIntact(Operation operation) =>
-        operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } intact }
-        && !(job.KeepsLastIntact && (operation.Source!.IsSizeUnknown || operation.Source.Size >= intact.Size));
+    private bool MayBeInUse(Operation operation, StoreException damage) =>
+        job.KeepsLastIntact && !damage.IsUnusable && (operation.Source!.IsSizeUnknown || operation.Source.Size >= operation.Baseline!.Size);
 
     private async ValueTask<(StagedOperation? Staged, Outcome? Outcome)> StageContentAsync(Operation operation, IStagedDirectory? directory, CancellationToken cancellation)
     {
@@ -100,7 +101,7 @@ internal sealed class FileTransfer(TransferJob job)
             && await job.Destination.StatAsync(path, cancellation) is { } kept)
             await formats.CheckFormatAsync(owner, length => ReadCopyAsync(kept, kept.Size, length, cancellation), cancellation);
         if (operation.Source!.IsUncheckedDatabase) return true;
-        var replacesIntact = operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } };
+        var replacesIntact = ReplacesIntact(operation);
         if (!replacesIntact && !file.IsUncheckedDatabase) return false;
         try
         {

@@ -263,6 +263,7 @@ internal sealed class JoinedStore
                 IsPermanent = error.IsPermanent,
                 IsDamage = error.IsDamage,
                 IsMalformed = error.IsMalformed,
+                IsUnusable = error.IsUnusable,
             };
     }
 
