@@ -15,7 +15,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="wanted">The path that is restored. One inside a git directory gets all that was deleted there.</param>
 internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent contents, TreePath wanted)
 {
-    private readonly ConcurrentDictionary<TreePath, bool> _isAlive = new();
+    private readonly ConcurrentDictionary<(SavedPart, TreePath), long> _lastWrites = new();
     private readonly ConcurrentDictionary<TreePath, bool> _logs = new();
     private bool _hasGit;
 
@@ -85,31 +85,55 @@ internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent con
     }
 
     /// <summary>Whether git had deleted an entry in a repository that went on. Objects do no harm, and may be needed.</summary>
-    public async ValueTask<bool> IsOfGitAsync(BaselineEntry row, CancellationToken cancellation)
+    public async ValueTask<bool> IsOfGitAsync(SavedEntry saved, CancellationToken cancellation)
     {
-        if (row.GoneAt == 0 || row.Path.IsRoot)
+        var (row, pair) = (saved.Row, saved.Part.Copy.Pair);
+        if (saved.State is { Row.GoneAt: 0, Until: 0 } || row.Path.IsRoot)
             return false;
         foreach (var git in row.Path.Parent.AndAbove().Append(TreePath.Root))
         {
-            if (!await IsAliveAsync(git, cancellation))
+            if (!_lastWrites.TryGetValue((saved.Part, git), out var last))
+                _lastWrites[(saved.Part, git)] = last = await FindLastWriteAsync(pair, git, cancellation);
+            if (last == 0)
                 continue;
             if (wanted.IsBelow(git) || row.Path.AndAbove().Contains(git.Child("objects"u8)))
                 return false;
-            return _hasGit = true;
+            // What vanished after that went with the repository, which several runs may have seen in parts.
+            var isEarlier =
+                last == long.MaxValue
+                || (await FindLastAsync(pair, row.Path, cancellation))?.Until is > 0 and var end && end <= last;
+            _hasGit |= isEarlier;
+            return isEarlier;
         }
         return false;
     }
 
-    private async ValueTask<bool> IsAliveAsync(TreePath git, CancellationToken cancellation)
+    // The last snapshot in which git wrote to a directory: the highest number while it exists, and 0 if it is not git's.
+    private async ValueTask<long> FindLastWriteAsync(SyncPair pair, TreePath git, CancellationToken cancellation)
     {
-        if (_isAlive.TryGetValue(git, out var known))
-            return known;
-        return _isAlive[git] =
-            await tree.FindAsync(git.Child("HEAD"u8), cancellation) is { Row.GoneAt: 0 }
-            && await tree.FindAsync(git.Child("refs"u8), cancellation) is { Row.GoneAt: 0 }
-            && (
-                git.Bytes.EndsWith(".git"u8)
-                || await tree.FindAsync(git.Child("objects"u8), cancellation) is { Row.IsDirectory: true }
-            );
+        var (head, refs, objects) = (git.Child("HEAD"u8), git.Child("refs"u8), git.Child("objects"u8));
+        var isNamed = git.Bytes.EndsWith(".git"u8);
+        if (
+            await tree.FindAsync(head, cancellation) is { Row.GoneAt: 0 }
+            && await tree.FindAsync(refs, cancellation) is { Row.GoneAt: 0 }
+            && (isNamed || await tree.FindAsync(objects, cancellation) is { Row.IsDirectory: true })
+        )
+            return long.MaxValue;
+        if (
+            await FindLastAsync(pair, head, cancellation) is null
+            || await FindLastAsync(pair, refs, cancellation) is null
+            || !(isNamed || await FindLastAsync(pair, objects, cancellation) is { Row.IsDirectory: true })
+        )
+            return 0;
+        return await state
+            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(git, true)]), cancellation)
+            // Objects can have hard links in clones, and their state changes when those are deleted.
+            .Where(one => !one.Row.IsDirectory && !one.Row.Path.IsBelow(objects))
+            .AggregateAsync(0L, (last, one) => Math.Max(last, one.Since), cancellation);
     }
+
+    private ValueTask<SavedState?> FindLastAsync(SyncPair pair, TreePath path, CancellationToken cancellation) =>
+        state
+            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            .LastOrDefaultAsync(cancellation);
 }

@@ -101,6 +101,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         {
             if (
                 await past.Leftovers.IsStrayAsync(saved, past._added, cancellation)
+                || (request.WithDeleted && await past.Leftovers.IsOfGitAsync(saved, cancellation))
                 || (request.Limit is { } limit && !await limit.AllowsAsync(state, saved, cancellation))
             )
                 past._added.Remove(path);
@@ -324,7 +325,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
             && !(_request.WithDeleted && await _contents.IsInUnknownTrashAsync(saved.Row, cancellation))
         )
             return null;
-        if (_request.At is null && await Leftovers.IsOfGitAsync(saved.Row, cancellation))
+        if (_request.At is null && await Leftovers.IsOfGitAsync(saved, cancellation))
             return null;
         if (await Leftovers.IsStrayAsync(saved, _added, cancellation))
             return null;

@@ -25,6 +25,31 @@ public sealed class PartialRestoreTests : IDisposable
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("keep: { days: 30, deleted: 1d }")]
+    public async Task A_repository_that_was_deleted_in_two_steps_comes_back_as_it_last_was(string rules)
+    {
+        _stage.Configure(rules);
+        foreach (var name in new[] { "other", "p.git/HEAD", "p.git/refs/heads/main", "p.git/refs/heads/topic" })
+            _stage.Write($"data/{name}", "x");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/p.git/refs/heads/main"));
+        _stage.Write("data/p.git/packed-refs", "packed");
+        await _stage.DayAsync();
+        var last = _stage.Tree("data");
+        foreach (var directory in new[] { "data/p.git/refs", "data/p.git" })
+        {
+            Directory.Delete(_stage.Place(directory), recursive: true);
+            await _stage.DayAsync();
+        }
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--everything", "--to", "./back");
+
+        Assert.Equal(last, _stage.Tree("back"));
+    }
+
+    [Theory]
     [InlineData("--update", false)]
     [InlineData("--verbose", false)]
     [InlineData("--force", true)]
