@@ -83,6 +83,9 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
 {
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
+
+    /// <summary>Of the directories that the source lacks, the one with the most files.</summary>
+    public (TreePath Path, long Files) MissingDirectory { get; init; }
 }
 
 /// <summary>Checks a plan before anything is changed.</summary>
@@ -205,12 +208,15 @@ public static class PlanGuard
         // A restore may have brought back only a part so far.
         var limit = rules.MaxDelete.IsNone ? rules.MaxDelete
             : rules.MaxDelete with { Files = Math.Min(rules.MaxDelete.Files ?? 0, FewFiles) };
-        var lacksMany = lacking > found || Exceeds(limit, lacking, lacking + found);
+        var directory = plan.FirstRun.MissingDirectory;
+        var lacksDirectory = !limit.IsNone && Math.Min(directory.Files, lacking) > FewFiles;
+        var lacksMany = lacksDirectory || lacking > found || Exceeds(limit, lacking, lacking + found);
         var isOlder = older > 0 || (lacking > 0 && hasOlderDirectories);
         if (!lacksMany && !isOlder) return CheckPrivileges(plan.FirstRun.Unprivileged);
         string?[] signs =
         [
             lacking > 0 ? $"lacks {HumanFormat.Count(lacking)} of its {HumanFormat.Of(lacking + found, "file")}" : null,
+            lacksDirectory ? $"has no directory {directory.Path}" : null,
             older > 0 ? $"has an older state of {HumanFormat.Of(older, "file")}" : null,
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"

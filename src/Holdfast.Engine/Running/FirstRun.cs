@@ -24,6 +24,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _withOlderMetadata = [];
     private readonly HashSet<TreePath> _undeleted = [];
     private readonly HashSet<TreePath> _writtenSince = [];
+    private readonly HashSet<TreePath> _missingDirectories = [];
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
     private long _lackingWithoutCopy;
@@ -98,6 +99,12 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
             Unprivileged = _unprivileged,
+            MissingDirectory = _lacking
+                .Keys.SelectMany(path => path.Parent.AndAbove().Where(_missingDirectories.Contains).TakeLast(1))
+                .CountBy(directory => directory)
+                .Select(one => (Path: one.Key, Files: (long)one.Value))
+                .DefaultIfEmpty()
+                .MaxBy(one => one.Files),
         };
     }
 
@@ -105,6 +112,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     {
         foreach (var operation in operations)
         {
+            if (operation is { Source: null, Baseline: { IsDirectory: true, GoneAt: 0 } })
+                _missingDirectories.Add(operation.Path);
             if (operation is not { Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row })
                 continue;
             var hasCopy = _common.HasCopy(row.Kind);

@@ -73,6 +73,22 @@ public sealed class NewMachineTests : IDisposable
             Assert.Contains("same size", await _stage.RunAsync(ExitCode.Failed, "run"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, ExitCode.Refused)]
+    [InlineData(true, ExitCode.Done)]
+    public async Task A_small_home_that_is_not_restored_yet_is_not_taken_for_deleted(bool isRenamed, ExitCode expected)
+    {
+        for (var i = 0; i < 150; i++)
+            _stage.Write($"data/{(i < 11 ? "bob/mail" : "ann")}/{i}", $"{i}");
+        await _stage.DayAsync();
+        LoseState();
+        Directory.Move(_stage.Place("data/bob"), _stage.Place(isRenamed ? "data/robert" : "burnt"));
+
+        var output = await _stage.RunAsync(expected, "run");
+
+        Assert.Equal(!isRenamed, output.Contains("has no directory bob;", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_source_from_a_copy_that_lacks_the_last_files_is_noticed_in_spite_of_a_new_file()
     {
