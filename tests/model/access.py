@@ -1,6 +1,6 @@
 """Restores parts of a tree whose permissions keep changing, and lets the kernel judge who can read what.
 
-usage: access.py PROGRAM [--seed N] [--count N] [--seconds N]
+usage: access.py PROGRAM [--restic] [--seed N] [--count N] [--seconds N]
 
 A restore without --force must show nobody a file that they could not read before or in the snapshot. It must not keep
 anybody from a file that is there, unless its directory was made anew since the last run. Needs root and setfacl.
@@ -18,7 +18,7 @@ from program import Program, expect, try_seeds
 CONFIG = """
 stores:
   source: { kind: local, path: source }
-  copy: { kind: local, path: copy }
+  copy: { kind: local, path: copy FORMAT }
 jobs:
   save: { kind: backup, from: source, to: copy, keep: { days: 30 }, max-overwrite: none }
 """
@@ -31,6 +31,7 @@ class Access(Program):
     def __init__(self, options, seed, directory):
         super().__init__(options.program, directory)
         self.chance, self.count = random.Random(seed), 0
+        self.format = ', format: restic, password: "file:password"' if options.restic else ""
         self.snapshots, self.ever, self.made = {}, set(), []
 
     def describe(self):
@@ -115,8 +116,9 @@ class Access(Program):
     def live(self):
         os.chmod(self.directory, 0o755)
         with open(self.place("holdfast.yaml"), "w", encoding="utf-8") as file:
-            file.write(CONFIG)
+            file.write(CONFIG.replace("FORMAT", self.format))
         self.shell("mkdir source; mkdir -m 700 copy; echo top > source/top")
+        self.shell(f"umask 077; echo {'0123456789abcdef' * 2} > password")
         expect(["nobody can read the source"] if not self.readers() else [], "the set-up")
         for directory in ["a", "a/c", "b", "b/d"]:
             self.make(f"source/{directory}")
@@ -127,7 +129,8 @@ class Access(Program):
         if self.chance.random() < 0.5:
             self.shell("rm -r source")
             self.lose_state()
-            self.run("restore", "--backup", "copy", "--in-place")
+            password = ["--password-file", "password"] if self.format else []
+            self.run("restore", "--backup", "copy", "--in-place", *password)
             if self.chance.random() < 0.6:
                 self.save()
         if self.chance.random() < 0.5:
@@ -167,6 +170,7 @@ class Access(Program):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
+    parser.add_argument("--restic", action="store_true")
     return try_seeds(parser, Access)
 
 

@@ -44,7 +44,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 {
                     continue;
                 }
-                tree = await AddAsync(TreePath.Root, tree, file.Tree, next.Tree, cancellation);
+                tree = await AddAsync(TreePath.Root, tree, file.Tree, next.Tree, null, cancellation);
             }
             if (tree is null || tree == last?.Tree)
                 continue;
@@ -60,6 +60,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         ObjectId? kept,
         ObjectId? old,
         ObjectId? next,
+        Entry? beforeOpening,
         CancellationToken cancellation
     )
     {
@@ -67,6 +68,12 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             return kept;
         var nodes =
             kept is { } own && _saved.TryGetValue(own, out var saved) ? saved.ToDictionary() : await ReadAsync(kept);
+        // The directory is replaced by one that no longer protects what was deleted earlier.
+        foreach (var node in nodes.Values.Where(_ => beforeOpening is not null))
+        {
+            if (NodeRows.ToEntry(node) is { } entry)
+                (node.Mode, node.Text) = (AccessLimit.Below(entry, beforeOpening!).Mode, default);
+        }
         var (later, isChanged) = (await ReadAsync(next), false);
         foreach (var (name, node) in await ReadAsync(old))
         {
@@ -78,7 +85,16 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             var successor = later.GetValueOrDefault(name);
             if (node.IsDirectory)
             {
-                node.Subtree = await AddAsync(child, known?.Subtree, node.Subtree, successor?.Subtree, cancellation);
+                var was = known is null ? null : NodeRows.ToEntry(known);
+                var closed = was is not null && AccessLimit.IsOpened(was, NodeRows.ToEntry(node)!) ? was : null;
+                node.Subtree = await AddAsync(
+                    child,
+                    known?.Subtree,
+                    node.Subtree,
+                    successor?.Subtree,
+                    closed,
+                    cancellation
+                );
                 if (node.Subtree == known?.Subtree)
                     continue;
             }

@@ -98,6 +98,9 @@ internal static class NodeRows
         };
     }
 
+    /// <summary>The metadata of a node; null for what cannot be restored.</summary>
+    public static Entry? ToEntry(Node node) => ToRow(TreePath.Root, node, default)?.AsSaved();
+
     private static ContentHash? HashOf(IReadOnlyList<ObjectId> content) =>
         content switch
         {

@@ -93,8 +93,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>The directory above the source that was the reason; null for one in the source.</summary>
     public (string Location, Entry Directory)? LimitedBy { get; private set; }
 
-    /// <summary>The first deleted entry that has a stricter mode than it had, with its last snapshot; null for none.</summary>
-    public (TreePath Path, long Snapshot)? Closed { get; private set; }
+    /// <summary>Limits the access to deleted entries.</summary>
+    public DeletedAccess DeletedAccess => field ??= new DeletedAccess(past, Owners);
 
     /// <summary>Whether any file that was read is the copy of an object with headers of its own.</summary>
     public bool HasHeaders => _hasHeaders;
@@ -319,9 +319,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
             CountLink(entry, path);
         }
-        if (Closed is null && await past.FindBeforeClosingAsync(entry, cancellation) is { } snapshot)
-            Closed = (path, snapshot);
-        entry = await WithOwnersAsync(entry, cancellation);
+        entry = await DeletedAccess.LimitAsync(await WithOwnersAsync(entry, cancellation), cancellation);
         entry = await KeepAccessAsync(entry, path, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };
         return path.Depth == 1 ? await ProtectAsync(shown, entry.Path, Target, cancellation) : shown;

@@ -222,7 +222,9 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                 .. newer is null ? [] : new[] { newer },
                 .. owners?.Findings(request.Path) ?? [],
                 .. past.HasLimited ? [Limited(request, to.Facts, past.LimitedBy)] : Array.Empty<Finding>(),
-                .. past.Closed is var (closed, last) ? [Closed(closed, last, from.Facts)] : Array.Empty<Finding>(),
+                .. past.DeletedAccess.FirstClosed is var (closed, last)
+                    ? [Closed(past.Outside(closed), last, from.Facts)]
+                    : Array.Empty<Finding>(),
                 .. past.HasKeptAccess ? [KeptAccess(request)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
                 .. others
@@ -370,13 +372,15 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             "owners or permissions have changed since, so files keep their owner, and only those who had access then and now keep it. An exact restore sets the saved permissions"
         );
 
-    private static Finding Closed(TreePath path, long snapshot, StoreFacts from) =>
+    private static Finding Closed(TreePath path, long? snapshot, StoreFacts from) =>
         new(
             Protected,
             Severity.Info,
             path,
             "a directory was opened to more users after this was deleted, so deleted entries in it get stricter modes than they had",
-            FormattableString.Invariant($"snapshot {snapshot} of {from.Name} has the mode that it had")
+            snapshot is null
+                ? "open them with chmod if others may read them"
+                : FormattableString.Invariant($"snapshot {snapshot} of {from.Name} has the mode that it had")
         );
 
     private static Finding Limited(RestoreRequest request, StoreFacts to, (string Location, Entry Saved)? outer) =>

@@ -50,6 +50,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>The store that has the contents.</summary>
     public IStore Store => _store;
 
+    /// <summary>The records of the store.</summary>
+    public IStateDb State => _state;
+
     /// <summary>The snapshots that are read.</summary>
     public SavedTree Tree { get; }
 
@@ -157,28 +160,6 @@ internal sealed class SnapshotStore : IAsyncDisposable
         _listed.TryGetValue(path, out var item)
             ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || Series.HasDeletedFiles(saved.Part.Copy.Pair.Job))
             : _request.WithDeleted && _added.ContainsKey(path);
-
-    /// <summary>
-    /// The last snapshot with a deleted entry, if its copy was closed since because a directory above it was opened;
-    /// otherwise null.
-    /// </summary>
-    public async ValueTask<long?> FindBeforeClosingAsync(Entry entry, CancellationToken cancellation)
-    {
-        var (group, others) = ((entry.Mode >> 3) & 7, entry.Mode & 7);
-        if (
-            entry.Saved is not { GoneAt: > 0 } row
-            || (group != 0 && others != 0)
-            || await FindAsync(entry.Path, cancellation) is not { Saved.Part.Copy.Pair: { } pair }
-        )
-            return null;
-        var last = await _state
-            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(row.Path, false)]), cancellation)
-            .LastOrDefaultAsync(
-                one => one.Until > 0 && one.Row.Path == row.Path && one.Row.Kind == row.Kind,
-                cancellation
-            );
-        return last is not null && (last.Row.Source.Mode & ~row.Source.Mode) != 0 ? last.Until - 1 : null;
-    }
 
     /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>
     public async ValueTask<IContentReader> OpenReadAsync(TreePath path, CancellationToken cancellation)

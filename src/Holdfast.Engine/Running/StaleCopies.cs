@@ -211,7 +211,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             Uid = IsRenumbered(new AccountId(false, was.Uid), now.Uid) ? now.Uid : was.Uid,
             Gid = IsRenumbered(new AccountId(true, was.Gid), now.Gid) ? now.Gid : was.Gid,
         };
-        return same.Uid != now.Uid || AccessLimit.IsMoreOpen(now, same) ? was : null;
+        return AccessLimit.IsOpened(same, now) ? was : null;
     }
 
     // On a new machine the same account can have another number.

@@ -144,6 +144,13 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void A_restore_gives_nobody_access_that_they_did_not_have(string? seed) =>
         Run("access.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
 
+    [Theory]
+    [InlineData("1")]
+    [InlineData(null, Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
+    public void Neither_does_a_restore_from_a_repository(string? seed) =>
+        Run("access.py", seed is null ? ["--restic"] : ["--restic", "--seed", seed, "--seconds", "0"]);
+
     // The seeds are of histories that went wrong once.
     [Theory]
     [InlineData("3")]

@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.TestKit.Trees;
 using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Cli;
 
@@ -252,6 +253,37 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.Equal(["busy=day 2", "sub/gone=last version"], Stage.Tree("all"));
         Assert.Equal("last version", Stage.Read("data/sub/gone"));
         Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(_repository.Place("data/sub/gone")));
+    }
+
+    [Theory]
+    [InlineData("keep: { days: 30 }", false)]
+    [InlineData("keep: { days: 30 }", true)]
+    [InlineData("keep: { last: 1 }", false)]
+    [InlineData("keep: { last: 1 }", true)]
+    public async Task A_file_that_was_deleted_before_its_directory_was_opened_comes_back_closed(
+        string rules,
+        bool losesState
+    )
+    {
+        _repository.Configure(rules);
+        TreeBuilder.Build(
+            _repository.Place("data"),
+            "hr/sub/pay mode=644 = 1\nhr/sub/menu mode=644 = 2\nhr/sub/stays = 3"
+        );
+        string[] days = ["chmod 700 hr", "rm hr/sub/pay", "chmod 755 hr", "rm hr/sub/menu", ":", ":", ":"];
+        foreach (var (day, change) in days.Index())
+        {
+            Tools.Run("sh", "-c", $"cd \"$0\"; {change}; echo {day} > busy", _repository.Place("data"));
+            await Stage.DayAsync();
+        }
+        if (losesState)
+            _repository.LoseState();
+
+        var told = await _repository.RunAsync("restore", "data:hr");
+
+        Assert.Equal(0, (int)File.GetUnixFileMode(_repository.Place("data/hr/sub/pay")) & 0b111_111);
+        Assert.Equal(0b110_100_100, (int)File.GetUnixFileMode(_repository.Place("data/hr/sub/menu")));
+        Assert.Contains("had been deleted", told, StringComparison.Ordinal);
     }
 
     [Fact]
