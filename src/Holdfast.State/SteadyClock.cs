@@ -6,6 +6,8 @@ namespace Holdfast.State;
 /// <summary>Adds up the time between runs. Every run is a reading, kept in its row.</summary>
 internal static class SteadyClock
 {
+    // A longer gap is no pause between regular runs.
+    private const long LongestPause = 100 * 86_400;
     private static readonly long Longest = (long)SteadyTime.Longest.TotalSeconds;
 
     /// <summary>The time now, by the runs there are.</summary>
@@ -19,7 +21,8 @@ internal static class SteadyClock
         // A clock that was wrong for a while goes on from where it was right. Without that a machine whose clock is wrong at each start would age a week a day.
         if (Nearest(connection, now) is { } known && known.Steady + Math.Max(clock - known.Clock.ToUnixTimeSeconds(), 0) is var steady && steady >= last.Steady - Longest)
             return new SteadyTime(now, steady) { Jump = jump };
-        return new SteadyTime(now, last.Steady + (passed > 0 ? Longest : 0)) { Jump = jump, Uncounted = Math.Max(passed - Longest, 0) };
+        var counted = passed is > 0 and <= LongestPause ? Longest : 0;
+        return new SteadyTime(now, last.Steady + counted) { Jump = jump, Uncounted = Math.Max(passed - counted, 0) };
     }
 
     /// <summary>

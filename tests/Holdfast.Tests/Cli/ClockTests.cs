@@ -58,7 +58,13 @@ public sealed class ClockTests : IDisposable
         Assert.Equal(["1", "2"], before.Take(2));
 
         await WrongAsync(days, _ => _stage.RunAsync(ExitCode.Done, "run"));
+        Assert.Equal(before, Kept());
 
+        foreach (var years in new[] { 1, 70, 1 })
+        {
+            _stage.Time.SetClock(_stage.Time.GetUtcNow().AddYears(years));
+            await _stage.RunAsync(ExitCode.Done, "run");
+        }
         Assert.Equal(before, Kept());
     }
 
