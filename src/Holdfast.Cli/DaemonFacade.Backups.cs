@@ -49,7 +49,7 @@ internal sealed partial class DaemonFacade
             string[] arguments =
             [
                 "--backup",
-                backup.Location,
+                StoreLocation.WithoutSecrets(backup.Location),
                 .. backup.Keys.SelectMany(key => new[] { "--key", key }),
                 .. backup.PassphraseFile is { } file ? ["--passphrase-file", file] : Array.Empty<string>(),
                 .. backup.PasswordFile is { } password ? ["--password-file", password] : Array.Empty<string>(),

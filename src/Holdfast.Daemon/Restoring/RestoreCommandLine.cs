@@ -15,13 +15,9 @@ internal static class RestoreCommandLine
     {
         var path = request is { IsWhole: true, Top.IsRoot: false } ? $"{request.Path}/." : request.Path.ToString();
         List<string> words =
-            request.IsOfBackup ? ["--backup", request.BackupUrl ?? from.Facts.Location, path, "--to", to.Name]
+            request.IsOfBackup ? [path, "--to", to.Name]
             : request.KeepsPath ? [$"{to.Name}:{request.Outside(request.Path)}", "--from", from.Facts.Name]
             : [$"{from.Facts.Name}:{path}", "--to", to.Name];
-        if (request.IsOfBackup && from.GetCapability<IEncryptedStore>() is not null)
-            words.AddRange("--key", "KEY_FILE");
-        if (request.IsOfBackup && from.Facts.IsRepository)
-            words.AddRange("--password-file", "PASSWORD_FILE");
         if (request.Snapshot is { } snapshot && snapshot.StoreUuid == from.Facts.Uuid)
             words.AddRange("--at", snapshot.Number.ToString(CultureInfo.InvariantCulture));
         else if (request.At is { } at)
@@ -36,6 +32,7 @@ internal static class RestoreCommandLine
             words.Add("--trust-backup");
         if (request.NumericOwners)
             words.Add("--numeric-owners");
-        return $"holdfast restore {string.Join(' ', words.Select(word => ShellWord.Of(word)))}";
+        var backup = request.IsOfBackup ? $"{request.BackupArguments} " : "";
+        return $"holdfast restore {backup}{string.Join(' ', words.Select(word => ShellWord.Of(word)))}";
     }
 }

@@ -161,8 +161,8 @@ public sealed record RestoreRequest
     /// <summary>Whether the store that is read was named by its location, and is in no configuration.</summary>
     internal bool IsOfBackup { get; init; }
 
-    /// <summary>That location as <c>--backup</c> takes it, without secrets, if it is on a server; otherwise null.</summary>
-    internal string? BackupUrl { get; init; }
+    /// <summary>The arguments that name and open that store, quoted for a shell and without secrets.</summary>
+    internal string? BackupArguments { get; init; }
 
     /// <summary>Whether it is restored under its own path, to where it was, rather than as a name of its own at another place.</summary>
     public bool KeepsPath { get; init; }

@@ -155,7 +155,7 @@ internal static class RestoreHandler
             NumericOwners = call.Has("numeric-owners"),
             TrustsBackup = call.Has("trust-backup"),
             IsOfBackup = call.Has("backup") && call.Services.Gate.Daemon is null,
-            BackupUrl = call.Has("backup") ? call.Services.Config.FindStore(StoreLocation.Backup)?.Network?.Url : null,
+            BackupArguments = call.Option("backup-arguments"),
             Retrieval = Retrieval(call),
         };
         // Through the daemon, a client would get root's rights by a catalog that it has written.
