@@ -110,8 +110,8 @@ public sealed record PlannerInput(
     /// <summary>For a check, a number that grows by one with each day on which it runs; null for the number of the day.</summary>
     public int? Turn { get; init; }
 
-    /// <summary>Whether source and destination are both read without a network.</summary>
-    public bool IsLocal { get; init; }
+    /// <summary>See <see cref="MirrorRules.ComparesAdopted"/>.</summary>
+    public bool ComparesAdopted { get; init; }
 
     /// <summary>See <see cref="MirrorRules.Protecting"/>.</summary>
     public ILookup<TreePath, Entry>? Protecting { get; init; }

@@ -110,5 +110,5 @@ public static class JobKinds
 
     /// <summary>The planner of jobs that copy files.</summary>
     internal static MirrorPlanner Mirror(PlannerInput input) =>
-        new(JobRules.Mirror(input.Job, input.Now) with { Selects = input.Selects, Protecting = input.Protecting, ComparesAdopted = input.IsLocal }, Fidelity.Common(input.Source!, input.Destination));
+        new(JobRules.Mirror(input.Job, input.Now) with { Selects = input.Selects, Protecting = input.Protecting, ComparesAdopted = input.ComparesAdopted }, Fidelity.Common(input.Source!, input.Destination));
 }

@@ -57,7 +57,7 @@ public sealed class RoomDemand
         ArgumentNullException.ThrowIfNull(operation);
         if (operation.Kind == OperationKind.MakeDirectory) Directories++;
         if (operation.Kind == OperationKind.Remove) Removed = Removed.Plus(new Room(operation.Destination?.Data ?? 0, 1));
-        if (!NeedsRoom(operation)) return;
+        if (!operation.NeedsRoom) return;
         if (operation.Kind == OperationKind.Replace && operation.Path.Parent != _trashed)
         {
             // The trash gets a directory for the run, and those of the path below it.
@@ -82,8 +82,6 @@ public sealed class RoomDemand
 
     /// <summary>Whether all of it fits.</summary>
     public bool FitsIn(Room room) => LackIn(room) is { Bytes: 0, Files: 0 };
-
-    internal static bool NeedsRoom(Operation operation) => operation.Kind is OperationKind.Create or OperationKind.Replace;
 
     internal static long SizeOf(Operation operation) => operation.Source?.Data ?? 0;
 
@@ -132,7 +130,7 @@ public sealed class RoomBudget
     public bool Takes(Operation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
-        if (!RoomDemand.NeedsRoom(operation) || RoomDemand.ClassOf(operation) < _class) return true;
+        if (!operation.NeedsRoom || RoomDemand.ClassOf(operation) < _class) return true;
         return RoomDemand.ClassOf(operation) == _class && (_reserved.Contains(operation.Path) || TryTake(RoomDemand.SizeOf(operation)));
     }
 

@@ -114,6 +114,10 @@ public sealed record Operation
         _ => 0,
     };
 
+    /// <summary>Whether it writes a file. One that is only compared because its size and time are no proof mostly does not.</summary>
+    public bool NeedsRoom => Kind == OperationKind.Create
+        || (Kind == OperationKind.Replace && !(this is { CompareContent: true, Baseline: null, Source: { } file, Destination: { } copy } && Math.Abs(file.Mtime - copy.Mtime) <= 2_000_000_000));
+
     /// <summary>Whether it is about a directory: then its name sorts as one.</summary>
     public bool IsOfDirectory => Kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory or OperationKind.FinishDirectory
         || (Source?.IsDirectory ?? Destination?.IsDirectory ?? Baseline?.IsDirectory ?? false);

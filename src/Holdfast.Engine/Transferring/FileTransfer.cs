@@ -246,23 +246,21 @@ internal sealed class FileTransfer(TransferJob job)
         var (hash, read) = await ContentComparer.HashAsync(fingerprint is null ? reader : new ObservedReader(reader, fingerprint.Append), kind, job.Progress, cancellation);
         if (hash is null) return null;
         if (operation.Baseline?.Hash is { } recorded && operation.Destination is not null && !IsForeign(operation))
+            return hash.Equals(recorded) ? await KeepAsync(operation, read, hash, cancellation) : null;
+        var copy = operation.Destination!;
+        var hasChecksum = fingerprint?.IsOf(copy) == true;
+        try
         {
-            if (!hash.Equals(recorded)) return null;
+            var isSame = hasChecksum || hash.Equals((await ContentComparer.HashAsync(job.Destination, copy, kind, job.Progress, cancellation)).Hash);
+            return isSame ? await KeepAsync(operation, read, hash, cancellation) : null;
         }
-        else
+        // A file in an archive can be neither read nor changed. It keeps its own metadata.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied && fingerprint is not null && (hasChecksum || (operation.Baseline is null && job.Destination.Facts.Fidelity.SameMtime(copy.Mtime, read.Mtime))))
         {
-            ContentHash? theirs;
-            try { (theirs, _) = await ContentComparer.HashAsync(job.Destination, operation.Destination!, kind, job.Progress, cancellation); }
-            catch (StoreException e) when (e.Fault == StoreFault.Denied && fingerprint?.IsOf(operation.Destination!) == true)
-            {
-                // A file in an archive can be neither read nor changed. It has the content already, and keeps its own metadata.
-                return new Outcome(operation, OutcomeKind.Done, null, operation.Destination, hash) { SourceRead = read, Before = operation.Destination, HadContent = true };
-            }
-            // An encrypted or compressed copy shows its damage by an error.
-            catch (StoreException e) when (e.IsDamage && operation.Kind == OperationKind.Replace) { return null; }
-            if (!hash.Equals(theirs)) return null;
+            return new Outcome(operation, OutcomeKind.Done, null, copy, hash) { SourceRead = read, Before = copy, HadContent = true };
         }
-        return await KeepAsync(operation, read, hash, cancellation);
+        // An encrypted or compressed copy shows its damage by an error.
+        catch (StoreException e) when (e.IsDamage && operation.Kind == OperationKind.Replace) { return null; }
     }
 
     /// <summary>Leaves the content as it is, and sets the metadata.</summary>

@@ -17,6 +17,27 @@ public sealed class FullDiskTests
           backup: { kind: backup, from: lab, to: copy, keep: { last: 10 } }
         """;
 
+    [Fact]
+    public async Task Files_that_are_there_already_need_no_room()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to mount a small disk");
+        using var lab = new CliFixture();
+        await File.WriteAllTextAsync(lab.ConfigFile, Configuration, TestContext.Current.CancellationToken);
+        Shell.Run("mount -t tmpfs -o size=24m disk \"$1\"", lab.Copy(""));
+        try
+        {
+            Shell.Run("head -c 16M /dev/urandom > \"$1\"; cp -a \"$1\" \"$2\"", lab.Source("film"), lab.Copy("film"));
+
+            var run = (await lab.RunAsync("run")).Ended(0);
+
+            Assert.Contains("1 already identical", run.Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            Shell.Run("umount \"$1\"", lab.Copy(""));
+        }
+    }
+
     [Theory]
     [InlineData("mount -t tmpfs -o size=24m disk \"$1\"")]
     [InlineData("truncate -s 64M \"$2\"; mkfs.ext4 -q -m 10 \"$2\"; mount -o loop \"$2\" \"$1\"")]

@@ -44,6 +44,21 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_outdated_file_with_the_right_size_and_time_is_not_taken_for_the_copy()
+    {
+        Configure("from: lab, to: server");
+        Shell.Run(
+            "echo old > $1/vault; echo new > $2/vault; touch -d 2020-01-01 $1/vault $2/vault",
+            _server.Root,
+            _lab.Source("")
+        );
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Equal("new\n", Shell.Run("cat $1/vault", _server.Root));
+    }
+
+    [Fact]
     public async Task An_undone_restore_on_a_server_gives_back_the_lists_that_it_has_replaced()
     {
         Configure("from: server, to: copy");

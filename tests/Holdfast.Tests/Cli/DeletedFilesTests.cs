@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -309,6 +310,31 @@ public sealed class DeletedFilesTests : IDisposable
 
         await _stage.RunAsync(stay ? ExitCode.Done : null, "restore", "one:notes/a", "--at", "1", "--to", "./back");
         Assert.Equal(stay ? ["a=precious"] : [], _stage.Tree("back"));
+    }
+
+    [Theory]
+    [InlineData("kind: mirror, extraneous: delete", true)]
+    [InlineData("kind: backup, keep: { deleted: 30d }", true)]
+    [InlineData("kind: backup, keep: { deleted: 30d }", false)]
+    public async Task Objects_that_git_has_packed_are_no_mass_deletion(string job, bool isPacked)
+    {
+        _stage.Write(
+            "holdfast.yaml",
+            $$"""
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { from: data, to: one, {{job}} } }
+            """
+        );
+        for (var i = 0; i < 100; i++)
+            _stage.Write($"data/file {i}", $"{i}");
+        Git("git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -qm one");
+        await _stage.DayAsync();
+
+        Git(isPacked ? "git gc -q" : "rm -r .git/objects/??");
+
+        await _stage.RunAsync(isPacked ? ExitCode.Done : ExitCode.Refused, "run");
+
+        void Git(string commands) => Tools.Run("sh", "-ec", $"cd \"$0\"; {commands}", _stage.Place("data"));
     }
 
     [Fact]

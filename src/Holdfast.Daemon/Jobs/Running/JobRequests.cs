@@ -80,7 +80,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 Writer = writer,
                 Selects = selects,
                 Turn = turn,
-                IsLocal = source?.GetCapability<IRemoteStore>() is null && destination.GetCapability<IRemoteStore>() is null,
+                ComparesAdopted = source?.GetCapability<IRemoteStore>() is null && (job.KindInfo.KeepsVersions || destination.GetCapability<IRemoteStore>() is null),
                 Protecting = job.KindInfo.KeepsVersions && source is not null ? ProtectingOf(source, destination) : null,
             }),
             Scope = scope,
