@@ -40,11 +40,21 @@ internal static class MountPoints
     public static IEnumerable<TreePath> Below(ISystemCalls calls, string directory)
     {
         var top = directory.TrimEnd('/') + "/";
-        return Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
-            .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "")
+        return All(calls)
             .Where(place => place.Length > top.Length && place.StartsWith(top, StringComparison.Ordinal))
             .Select(place => TreePath.From(place[top.Length..]))
             .Distinct();
+    }
+
+    /// <summary>A mount point of <c>/etc/fstab</c> at or above an open directory, where nothing is mounted; null if there is none.</summary>
+    public static string? FindMissing(ISystemCalls calls, int directory)
+    {
+        var place = $"{Encoding.UTF8.GetString(PlaceOf(calls, directory))}/";
+        return Encoding.UTF8.GetString(ProcFile.Read(calls, "/etc/fstab"u8)).Split('\n')
+            .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is [[not '#', ..], var point, ..] ? Unescape(point).TrimEnd('/') : "")
+            .Where(point => point.Length > 0 && place.StartsWith($"{point}/", StringComparison.Ordinal))
+            // Another file system may be mounted further down.
+            .FirstOrDefault(point => !All(calls).Any(mounted => mounted.Length >= point.Length && place.StartsWith($"{mounted}/", StringComparison.Ordinal)));
     }
 
     /// <summary>An id of a network drive that stays the same when it is mounted again: a hash of its type, server and share. Null for other file systems.</summary>
@@ -64,6 +74,10 @@ internal static class MountPoints
         }
         return null;
     }
+
+    private static IEnumerable<string> All(ISystemCalls calls) =>
+        Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
+            .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "");
 
     // Spaces, tabs, line feeds and backslashes are written as three octal digits.
     private static string Unescape(string place)

@@ -30,6 +30,8 @@ public static class StoreGuard
         if (known.Any(one => one.Uuid == facts.Uuid)) return null;
         // Earlier programs took the directory below a mount point for the disk. What they left there says nothing of the disk.
         var expected = known.Where(one => !one.IsForgotten && !facts.OtherFileSystems.Contains(one.FileSystemId, StringComparer.Ordinal)).ToArray();
+        if (expected.Length == 0 && facts.MissingMount is { } mount)
+            return new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: /etc/fstab has a file system for {mount}, which is not mounted. Mount it, or remove its line there", false);
         if (expected.Length == 0) return null;
         // A store that was only read has no marker; it may have got one since, as long as it is the same tree.
         if (expected.Any(one => !one.IsMarked && IsSameTree(one, facts))) return null;

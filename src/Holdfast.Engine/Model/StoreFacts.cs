@@ -40,6 +40,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Ids of file systems that are always there, which a removable store is never on; empty for other stores.</summary>
     public IReadOnlyList<string> OtherFileSystems { get; init; } = [];
 
+    /// <summary>For a store that gets its first marker, a mount point of <c>/etc/fstab</c> at or above it where nothing is mounted; otherwise null.</summary>
+    public string? MissingMount { get; init; }
+
     /// <summary>
     /// Whether files are there, but no directory <c>.holdfast</c>: as in a tree that never was a store, or after another program has synchronized its files into the store
     /// and deleted all others.

@@ -7,7 +7,7 @@ namespace Holdfast.Engine.Running;
 /// <summary>
 /// Restricts ("closes") the permissions of copies of deleted files, and of copies that a run could not replace.
 /// They lose the access that the source has revoked, and gain none when a directory above them is opened.
-/// A directory that was taken from its owner, such as a home, is closed to the next account with that id.
+/// What was taken from its owner, such as a home, is closed to the next account with that id.
 /// </summary>
 internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair pair)
 {
@@ -84,7 +84,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             }
         }
 
-        var rows = await DeletedAsync(cancellation).ToListAsync(cancellation);
+        var rows = await DeletedAsync(_closed.Keys, cancellation).ToListAsync(cancellation);
         outdated.ExceptWith(rows.Select(row => row.Path));
         foreach (var path in outdated)
         {
@@ -109,12 +109,34 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         return [.. operations, .. taken.Select(operation => operation with { Seq = ++seq })];
     }
 
-    // Gives root the copies of deleted directories that their owners could not have deleted.
+    // Gives root the copies of deleted directories that their owners could not have deleted,
+    // and those of deleted entries whose numbers now stand for other accounts.
     private async IAsyncEnumerable<Operation> TakenAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         if (request is not { KeepsVersions: true, CommonFidelity.Owner: true, Destination.Facts.IsRepository: false })
         {
             yield break;
+        }
+
+        // A run over a part looks up only the names of what has changed.
+        var recorded = (await FindAsync(TreePath.Root, cancellation, isDirectory: true))?.Extra?.Names?.Names;
+        var reassigned = (_names?.Names ?? [])
+            .Where(one => (request.Scope.IsAll || recorded?.Contains(one) == false) && IsReassigned(one))
+            .Select(one => one.Key)
+            .ToHashSet();
+        await foreach (var row in DeletedAsync(reassigned.Count > 0 ? [TreePath.Root] : [], cancellation))
+        {
+            if (
+                row.Kind != EntryKind.Symlink
+                && reassigned.Overlaps(RecordedSource.In(row.Destination.Uid, row.Destination.Gid, row.Extra?.Xattrs))
+                && await LookAsync(request.Destination, row.Path, cancellation) is { } copy
+                && (copy.Kind, copy.Uid, copy.Gid) == (row.Kind, row.Destination.Uid, row.Destination.Gid)
+                && (!copy.IsFile || row.IsCopy(copy))
+            )
+            {
+                _vanished.Remove(row.Path);
+                yield return GiveToRoot(copy, row, "access: deleted, and its account has another number");
+            }
         }
 
         if (request.EmptiesSource)
@@ -139,22 +161,42 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
                 continue;
             }
 
-            // Without access for the group, an ACL gives none either.
-            var closed = copy with
-            {
-                Uid = 0,
-                Mode = copy.Mode & ~Modes.O77,
-            };
-            var parts = MetadataParts.Owner | MetadataParts.Mode;
-            yield return new Operation
-            {
-                Kind = OperationKind.SetMetadata,
-                Path = path,
-                Destination = copy,
-                Baseline = row,
-                Metadata = Metadata.Of(closed, copy.Xattrs is { HasAcl: true } ? parts | MetadataParts.Acl : parts),
-                Reason = "access: deleted, and not by its owner",
-            };
+            yield return GiveToRoot(copy, row, "access: deleted, and not by its owner");
+        }
+    }
+
+    private static Operation GiveToRoot(Entry copy, BaselineEntry row, string reason)
+    {
+        // Without access for the group, an ACL gives none either.
+        var closed = copy with
+        {
+            Uid = 0,
+            Mode = copy.Mode & ~Modes.O77,
+        };
+        var parts = MetadataParts.Owner | MetadataParts.Mode;
+        return new Operation
+        {
+            Kind = OperationKind.SetMetadata,
+            Path = row.Path,
+            Destination = copy,
+            Baseline = row,
+            Metadata = Metadata.Of(closed, copy.Xattrs is { HasAcl: true } ? parts | MetadataParts.Acl : parts),
+            Reason = reason,
+        };
+    }
+
+    private bool IsReassigned(KeyValuePair<AccountId, string> recorded)
+    {
+        try
+        {
+            return recorded is (var account, { Length: > 0 } name)
+                && request.Source!.GetCapability<IAccountStore>()?.NameOf(account.Id, account.IsGroup) is { } now
+                && now != name;
+        }
+        catch (IOException)
+        {
+            // Without the name service the recorded name stays, so a later run notices the change.
+            return false;
         }
     }
 
@@ -257,14 +299,17 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             .FirstOrDefaultAsync(row => row.IsDirectory == isDirectory && row.Path == path, cancellation);
 
     // The run may not have looked below the directories, and not every kind of job records deletions.
-    private async IAsyncEnumerable<BaselineEntry> DeletedAsync([EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<BaselineEntry> DeletedAsync(
+        IReadOnlyCollection<TreePath> directories,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        if (_closed.Count == 0)
+        if (directories.Count == 0)
         {
             yield break;
         }
 
-        var scope = Scope.Of(_closed.Keys.Select(path => new ScopeItem(path, true)));
+        var scope = Scope.Of(directories.Select(path => new ScopeItem(path, true)));
         await using var entries = request
             .Source!.ListAsync(new ListRequest(scope, request.Filters), cancellation)
             .GetAsyncEnumerator(cancellation);

@@ -1,0 +1,70 @@
+using Holdfast.Integration.Cli;
+using Holdfast.Integration.Hostile;
+using Holdfast.TestKit;
+
+namespace Holdfast.Integration.History;
+
+/// <summary>Backups on a machine with other accounts and mounts. Its files in <c>/etc</c> exist only for the program.</summary>
+[Trait("row", "L13")]
+public sealed class NewMachineTests : IDisposable
+{
+    private readonly CliFixture _lab = new();
+
+    public NewMachineTests() =>
+        File.WriteAllText(
+            _lab.ConfigFile,
+            """
+            stores: { lab: { kind: local, path: lab }, copy: { kind: local, path: copy } }
+            jobs: { backup: { kind: backup, from: lab, to: copy } }
+            """
+        );
+
+    public void Dispose() => _lab.Dispose();
+
+    [Fact]
+    public async Task The_copy_of_a_deleted_file_does_not_go_to_the_next_account_with_its_number()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, for a mount namespace");
+        Shell.Run("cd \"$1\"; echo 1 > stays; echo 2 > pay; chmod 640 pay; chown 7001 pay stays", _lab.Source(""));
+        await RunAsync(0, "passwd", Accounts(anna: 7001, ben: 7002), "run");
+        File.Delete(_lab.Source("pay"));
+        await RunAsync(0, "passwd", Accounts(anna: 7001, ben: 7002), "run");
+
+        Shell.Run("chown 7002 \"$1\"", _lab.Source("stays"));
+        await RunAsync(0, "passwd", Accounts(anna: 7002, ben: 7001), "run");
+        await RunAsync(0, "passwd", Accounts(anna: 7002, ben: 7001), "restore", "lab:pay");
+
+        Assert.Equal("0 600\n7002 640\n", Shell.Run("stat -c '%u %a' \"$@\"", _lab.Copy("pay"), _lab.Source("pay")));
+
+        static string Accounts(int anna, int ben) =>
+            $"root:x:0:0::/:/bin/sh\nanna:x:{anna}:0::/:/bin/sh\nben:x:{ben}:0::/:/bin/sh\n";
+    }
+
+    [Fact]
+    public async Task The_mount_point_of_an_absent_disk_is_not_taken_for_a_new_store()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, for a mount namespace");
+        _lab.Write("file", "saved");
+        var line = $"LABEL=backup\t{_lab.Copy("")} ext4 nofail 0 2\n";
+
+        var refusal = await RunAsync(null, "fstab", line, "run");
+
+        Assert.Contains("which is not mounted", refusal, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_lab.Copy("")));
+        await RunAsync(0, "fstab", $"#{line}", "run");
+        Assert.True(File.Exists(_lab.Copy("file")));
+    }
+
+    private async Task<string> RunAsync(int? code, string file, string content, params string[] arguments)
+    {
+        var own = Path.Combine(_lab.Directory, file);
+        await File.WriteAllTextAsync(own, content, TestContext.Current.CancellationToken);
+        var script = $"mount --bind \"$0\" /etc/{file} && exec \"$@\"";
+        string[] places = ["--config", _lab.ConfigFile, "--state", _lab.StateDirectory];
+        var answer = await _lab.StartAsync(
+            "unshare",
+            ["-m", "sh", "-c", script, own, CliFixture.Executable, .. arguments, .. places]
+        );
+        return (code is { } expected ? answer.Ended(expected) : answer).Output + answer.Error;
+    }
+}
