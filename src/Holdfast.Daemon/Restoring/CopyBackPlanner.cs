@@ -18,6 +18,8 @@ internal sealed class CopyBackPlanner(
     List<Finding> findings
 ) : IPlanner
 {
+    private const int MaxReopened = 10;
+
     // Files and links that are there and could have the name of a directory that is restored, which comes later in the canonical order.
     private readonly List<Entry> _inTheWay = [];
 
@@ -30,6 +32,8 @@ internal sealed class CopyBackPlanner(
     private readonly TreePath _top = request.Outside(request.Path);
     private TreePath? _blocked;
     private TreePath? _closed;
+    private TreePath? _reopened;
+    private int _reopenedCount;
 
     public ExtraEntries? Extra { get; init; }
 
@@ -91,6 +95,7 @@ internal sealed class CopyBackPlanner(
             return;
         }
         change = Protect(change, sink);
+        NoteReopened(change, sink);
         if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
             change = change with { HardLinks = HardLinkState.Separated };
         // Overwritten entries and re-created directories lose an ACL that the original did not have.
@@ -120,6 +125,26 @@ internal sealed class CopyBackPlanner(
             Wrap(sink).Report(SnapshotFindings.OfOpened(_opened[^1], isLimited: !request.IsExact));
         _closed = change.Path;
         return request.IsExact ? change : change with { Source = limited };
+    }
+
+    // The access may have been revoked on purpose since the snapshot.
+    private void NoteReopened(Change change, IPlanSink sink)
+    {
+        if (
+            !request.Force
+            || !common.Mode
+            || change is not { Source: { } saved, Destination: { } there }
+            || saved.Kind != there.Kind
+            || (_reopened is { } above && change.Path.IsBelow(above))
+            || (change.Path.IsRoot && takesTop)
+            || unfinished.Has(there)
+            || (saved.Xattrs is { HasAcl: true } && there.Xattrs is null)
+            || !AccessLimit.GivesMore(saved, there)
+        )
+            return;
+        _reopened = change.Path;
+        if (++_reopenedCount <= MaxReopened)
+            Wrap(sink).Report(SnapshotFindings.OfReopened(there, isLast: _reopenedCount == MaxReopened));
     }
 
     private bool Exposes(Change change) =>

@@ -16,7 +16,6 @@ internal sealed class OlderFiles
     private readonly HashSet<TreePath> _aboveNewer = [];
     private readonly List<Finding> _findings = [];
     private long _unnamed;
-    private TreePath? _opened;
 
     /// <summary>Compares what is in the target with the history.</summary>
     public static async Task<OlderFiles> FindAsync(
@@ -90,13 +89,6 @@ internal sealed class OlderFiles
                 there,
                 "kept: it gives less access than the snapshot, as it did earlier; unless that was revoked since, add --force"
             );
-        else if (
-            age == EntryAge.Older
-            && change.Source is { } saved
-            && AccessLimit.GivesMore(saved, there)
-            && !IsBelowOpened(there)
-        )
-            Name(there, "it had the access of an earlier snapshot, and gets that of this one, which lets in others");
         else if (age == EntryAge.EarlierTime && there.IsFile)
             Name(
                 there,
@@ -133,14 +125,6 @@ internal sealed class OlderFiles
         _others[(there.Path, there.IsDirectory)] = (age, Stamp.Of(there));
         if (age == EntryAge.Newer && saved is null)
             _aboveNewer.UnionWith(there.Path.Parent.AndAbove());
-    }
-
-    private bool IsBelowOpened(Entry there)
-    {
-        if (_opened is { } directory && there.Path.IsBelow(directory))
-            return true;
-        _opened = there.Path;
-        return false;
     }
 
     private void Name(Entry there, string message)

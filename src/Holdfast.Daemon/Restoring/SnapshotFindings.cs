@@ -176,6 +176,16 @@ internal static class SnapshotFindings
             "'mounts: include' saves it"
         );
 
+    /// <summary>Says that an entry gets more access than it has now.</summary>
+    public static Finding OfReopened(Entry there, bool isLast) =>
+        new(
+            Note,
+            Severity.Info,
+            there.Path,
+            $"it gets its saved access, which lets in others than it does now{(isLast ? "; further such entries are not listed" : "")}",
+            "if that access was revoked on purpose, revoke it again"
+        );
+
     /// <summary>Says that a directory above what is restored is closed.</summary>
     public static Finding OfMadeAnew(Entry there) =>
         new(

@@ -356,6 +356,31 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData("600", true)]
+    [InlineData("664", false)]
+    public async Task A_forced_restore_says_where_it_gives_access_back(string mode, bool isTold)
+    {
+        TreeBuilder.Build(_stage.Place("data"), "fees mode=644 = first");
+        await _stage.DayAsync();
+        _stage.Write("data/fees", "second");
+        Tools.Run("chmod", mode, _stage.Place("data/fees"));
+        await _stage.DayAsync();
+
+        var told = await _stage.RunAsync(
+            ExitCode.Done,
+            "restore",
+            "data:fees",
+            "--from",
+            "one",
+            "--at",
+            "1",
+            "--force"
+        );
+
+        Assert.Equal(isTold, told.Contains("fees: it gets its saved access", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("700", "hr/pay", "600")]
     [InlineData("750", "hr/pay", "640")]
     [InlineData("755", "hr/pay", "644")]
