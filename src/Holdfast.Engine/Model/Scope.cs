@@ -22,6 +22,9 @@ public sealed class Scope
     /// <summary>Whether this is the whole tree.</summary>
     public bool IsAll => Items is null;
 
+    /// <summary>Whether it has a directory with everything below it.</summary>
+    public bool HasAllOf(TreePath directory) => Items?.Any(item => item.Deep && (directory == item.Path || directory.IsBelow(item.Path))) != false;
+
     /// <summary>A scope of some names; sorted, and freed of what a deep item already covers.</summary>
     public static Scope Of(IEnumerable<ScopeItem> items)
     {

@@ -18,6 +18,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>The most findings that are kept.</summary>
     public const int KeptMessages = 1000;
 
+    /// <summary>What the run has looked at.</summary>
+    public Scope Scope { get; init; } = Scope.All;
+
     /// <summary>Whether the source is a server that cannot give one state of an SQLite database.</summary>
     public bool TearsDatabases { get; init; }
 
@@ -151,11 +154,11 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     /// <summary>
     /// A directory that was not empty is given up when all that this job had in it is gone: what remains is other people's.
-    /// What could not be removed is tried again, and so is the directory.
+    /// What could not be removed is tried again, and so is the directory, also if the run has not looked into it.
     /// </summary>
     private Outcome Settled(Outcome outcome)
     {
-        if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.RemoveDirectory } && !_unremoved.Contains(outcome.Operation.Path)) return outcome with { IsGivenUp = true };
+        if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.RemoveDirectory } && !_unremoved.Contains(outcome.Operation.Path) && Scope.HasAllOf(outcome.Operation.Path)) return outcome with { IsGivenUp = true };
         if (outcome.Kind != OutcomeKind.Done && outcome.Operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory or OperationKind.Move)
             _unremoved.Add((outcome.Operation.From ?? outcome.Operation.Path).Parent);
         return outcome;

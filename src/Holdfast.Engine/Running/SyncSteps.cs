@@ -35,6 +35,7 @@ internal sealed class SyncSteps(
         {
             Recorded = records.Recorded,
             FrozenAt = request.FrozenAt,
+            Scope = request.Scope,
             // The baseline says when a file was verified. Operations of a stored plan need their outcomes.
             Unlisted = operation =>
                 request.IsReadOnly
