@@ -233,11 +233,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 foreach (var name in earlier.ExceptBy(known.Select(one => one.Path), one => one.Path))
                 {
                     var files = name.States.Select(one => (one.State.Row.Source.Inode, one.State.Row.Btime)).ToList();
-                    var states = state.Snapshots.ReadAllAsync(
-                        copy.Pair,
-                        Scope.Of([new ScopeItem(name.Path, false)]),
-                        cancellation
-                    );
+                    var states = state.Snapshots.StatesOfAsync(copy.Pair, name.Path, cancellation);
                     if (
                         await states.AnyAsync(
                             one => files.Contains((one.Row.Source.Inode, one.Row.Btime)),

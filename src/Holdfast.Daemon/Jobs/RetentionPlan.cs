@@ -100,9 +100,7 @@ internal sealed record RetentionPlan(
     )
     {
         var offsets = new List<(TimeSpan Offset, long From, long Until)>();
-        await foreach (
-            var top in state.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation)
-        )
+        await foreach (var top in state.Snapshots.StatesOfAsync(pair, TreePath.Root, cancellation))
         {
             if (new CarriedSettings(top.Row.Extra?.Names?.Settings ?? []).UtcOffset is not { } offset)
                 continue;
@@ -200,9 +198,7 @@ internal sealed record RetentionPlan(
     private ValueTask<ContentHash?> FindIntactHashAsync(TreePath path, CancellationToken cancellation) =>
         Deleter
             .Pairs.ToAsyncEnumerable()
-            .SelectMany(pair =>
-                State.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            )
+            .SelectMany(pair => State.Snapshots.StatesOfAsync(pair, path, cancellation))
             .Where(one => one.Row is { Kind: EntryKind.File, IsMalformed: false })
             .Select(one => one.Row.Hash)
             .LastOrDefaultAsync(cancellation);

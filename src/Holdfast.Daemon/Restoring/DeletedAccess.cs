@@ -32,7 +32,8 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
         var mayBeClosed = FirstClosed is null && (((entry.Mode >> 3) & 7) == 0 || (entry.Mode & 7) == 0);
         if (
             (stricter.Count == 0 && !mayBeClosed)
-            || await ReadAsync(saved.Part, saved.Row.Path, cancellation)
+            || await past
+                .State.Snapshots.StatesOfAsync(saved.Part.Copy.Pair, saved.Row.Path, cancellation)
                 .LastOrDefaultAsync(one => one.Row.Kind == entry.Kind, cancellation)
                 is not { } last
         )
@@ -58,7 +59,11 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
         if (await past.Tree.FindAsync(path, cancellation) is { Row.IsDirectory: true } restored)
         {
             var now = await DescribeAsync(restored, cancellation);
-            await foreach (var one in ReadAsync(part, path, cancellation).Where(one => one.Row.IsDirectory))
+            await foreach (
+                var one in past
+                    .State.Snapshots.StatesOfAsync(part.Copy.Pair, path, cancellation)
+                    .Where(one => one.Row.IsDirectory)
+            )
             {
                 var was = await DescribeAsync(new SavedEntry(part, one), cancellation);
                 if (AccessLimit.IsOpened(was, now))
@@ -70,9 +75,4 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
 
     private async ValueTask<Entry> DescribeAsync(SavedEntry saved, CancellationToken cancellation) =>
         owners is null ? saved.Row.AsSaved() : await owners.ApplyAsync(saved.Row.AsSaved(), saved, cancellation);
-
-    private IAsyncEnumerable<SavedState> ReadAsync(SavedPart part, TreePath path, CancellationToken cancellation) =>
-        past
-            .State.Snapshots.ReadAllAsync(part.Copy.Pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .Where(one => one.Row.Path == path);
 }

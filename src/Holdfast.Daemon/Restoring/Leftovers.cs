@@ -71,11 +71,7 @@ internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent con
         // Several runs can begin in one second, so the snapshot counts that first lacked it.
         async ValueTask<(SavedPart, long, long)> EndOfAsync(SavedEntry one)
         {
-            var states = state.Snapshots.ReadAllAsync(
-                one.Part.Copy.Pair,
-                Scope.Of([new(one.Row.Path, false)]),
-                cancellation
-            );
+            var states = state.Snapshots.StatesOfAsync(one.Part.Copy.Pair, one.Row.Path, cancellation);
             var last =
                 added.ContainsKey(one.Row.Path) ? one.State
                 : one.Row.GoneAt > 0 ? await states.LastOrDefaultAsync(cancellation)
@@ -133,7 +129,5 @@ internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent con
     }
 
     private ValueTask<SavedState?> FindLastAsync(SyncPair pair, TreePath path, CancellationToken cancellation) =>
-        state
-            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .LastOrDefaultAsync(cancellation);
+        state.Snapshots.StatesOfAsync(pair, path, cancellation).LastOrDefaultAsync(cancellation);
 }

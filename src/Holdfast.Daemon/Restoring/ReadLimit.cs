@@ -58,7 +58,7 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
             if (closed == 0 && former == 0)
                 continue;
             // A job that never had the entry, such as one that no longer runs, does not hide it.
-            var states = await ReadAsync(state, copy.Pair, path, cancellation).ToListAsync(cancellation);
+            var states = await state.Snapshots.StatesOfAsync(copy.Pair, path, cancellation).ToListAsync(cancellation);
             if (states.Count > 0 && !states.Exists(one => Outlasts(one, closed) && Follows(one, former)))
                 return false;
         }
@@ -104,7 +104,8 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         {
             foreach (var copy in other._copies ??= await state.Versions.CopiesAsync(other.Saved.Store, cancellation))
             {
-                var own = await ReadAsync(state, copy.Pair, path.Rebase(saved.Path, other.Saved.Path), cancellation)
+                var own = await state
+                    .Snapshots.StatesOfAsync(copy.Pair, path.Rebase(saved.Path, other.Saved.Path), cancellation)
                     .LastOrDefaultAsync(one => one.Row.Kind == kind, cancellation);
                 if (own is not null && !(last?.Source.Ctime >= own.Row.Source.Ctime))
                     last = own.Row;
@@ -124,7 +125,8 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         || (
             one.Since > 0
                 ? Follows(one, former)
-                : await ReadAsync(state, pair, one.Row.Path, cancellation)
+                : await state
+                    .Snapshots.StatesOfAsync(pair, one.Row.Path, cancellation)
                     .AnyAsync(other => Follows(other, former), cancellation)
         );
 
@@ -153,7 +155,9 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         {
             foreach (var copy in await state.Versions.CopiesAsync(name.Store, cancellation))
             {
-                var states = await ReadAsync(state, copy.Pair, name.Path, cancellation).ToListAsync(cancellation);
+                var states = await state
+                    .Snapshots.StatesOfAsync(copy.Pair, name.Path, cancellation)
+                    .ToListAsync(cancellation);
                 foreach (
                     var ended in states.Where(one => one.Until > 0 && !states.Exists(next => next.Spans(one.Until)))
                 )
@@ -172,16 +176,6 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     private static bool Outlasts(SavedState one, long closed) =>
         closed == 0 || (closed < long.MaxValue && (one.Until == 0 ? one.Row.GoneAt == 0 : one.Until > closed));
 
-    private static IAsyncEnumerable<SavedState> ReadAsync(
-        IStateDb state,
-        SyncPair pair,
-        TreePath path,
-        CancellationToken cancellation
-    ) =>
-        state
-            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .Where(one => one.Row.Path == path);
-
     // The snapshot since which the user can list a directory; 0 if always, and the greatest number if not yet.
     private async ValueTask<long> ClosedUntilAsync(
         IStateDb state,
@@ -195,7 +189,7 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         if (_closedUntil.TryGetValue((pair.Id, path), out var until))
             return until;
         until = await ClosedUntilAsync(state, pair, path.Parent, cancellation);
-        await foreach (var one in ReadAsync(state, pair, path, cancellation))
+        await foreach (var one in state.Snapshots.StatesOfAsync(pair, path, cancellation))
         {
             if (one.Row.IsDirectory && !Allows(one.Row, AccessKinds.Read | AccessKinds.Enter))
                 until = Math.Max(until, one.Until == 0 ? long.MaxValue : one.Until);

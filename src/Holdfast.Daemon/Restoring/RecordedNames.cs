@@ -65,7 +65,7 @@ internal sealed class RecordedNames
         var recorded = new RecordedNames(state);
         foreach (var part in tree.Parts.Reverse())
         {
-            await foreach (var top in state.Snapshots.ReadAllAsync(part.Copy.Pair, Only(TreePath.Root), cancellation))
+            await foreach (var top in state.Snapshots.StatesOfAsync(part.Copy.Pair, TreePath.Root, cancellation))
             {
                 if (top.Row.Extra?.Names is not { } names)
                     continue;
@@ -252,7 +252,7 @@ internal sealed class RecordedNames
             saved.State.Since > 0
                 ? saved.State
                 : await _state
-                    .Snapshots.ReadAllAsync(pair, Only(row.Path), cancellation)
+                    .Snapshots.StatesOfAsync(pair, row.Path, cancellation)
                     .LastOrDefaultAsync(one => one.Row.IsDirectory == row.IsDirectory, cancellation);
         if (own is null)
         {

@@ -148,9 +148,7 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
     }
 
     private IAsyncEnumerable<SavedState> OwnStates(RecordedCopy copy, CancellationToken cancellation) =>
-        state
-            .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(where.Path, false)]), cancellation)
-            .Where(one => one.Row.Path == where.Path);
+        state.Snapshots.StatesOfAsync(copy.Pair, where.Path, cancellation).Where(one => one.Row.Path == where.Path);
 
     // For a directory the record would give those of the files in it.
     private async Task<IReadOnlyList<EarlierName>> EarlierNamesAsync(string storeUuid, CancellationToken cancellation)

@@ -252,7 +252,7 @@ internal static class SnapshotFindings
         if (await tree.FindAsync(request.Path, cancellation) is { Part.Copy.Pair: var pair })
         {
             var last = await state
-                .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(request.Path, false)]), cancellation)
+                .Snapshots.StatesOfAsync(pair, request.Path, cancellation)
                 .Where(one => one.Row.Path == request.Path)
                 .MaxByAsync(one => one.Since, null, cancellation);
             if (

@@ -127,7 +127,7 @@ internal sealed class SpaceUsage
     {
         foreach (var part in _parts)
         {
-            var states = _state.Snapshots.ReadAllAsync(part.Copy.Pair, Scope.Of([new(path, false)]), cancellation);
+            var states = _state.Snapshots.StatesOfAsync(part.Copy.Pair, path, cancellation);
             if (await states.LastOrDefaultAsync(cancellation) is { Row: { IsDirectory: false } row } file)
                 return (false, file.Until == 0 ? new DirectorySize(1, row.Size, row.Source.Mtime) : default);
         }

@@ -16,7 +16,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
     {
         var pair = expired.Part.Copy.Pair;
         var states = await state
-            .Snapshots.ReadAllAsync(pair, Only(expired.Row.Path), cancellation)
+            .Snapshots.StatesOfAsync(pair, expired.Row.Path, cancellation)
             .Where(one => one.Row.Kind == EntryKind.File)
             .Select(one => expired with { State = one })
             .ToListAsync(cancellation);
@@ -99,8 +99,6 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
         return found;
     }
 
-    private static Scope Only(TreePath path) => Scope.Of([new ScopeItem(path, false)]);
-
     // The log of an earlier state of a database would damage the database that is there now.
     private async ValueTask<bool> IsTakenAsync(TreePath path, CancellationToken cancellation)
     {
@@ -116,7 +114,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
     {
         foreach (var part in tree.Parts)
         {
-            var states = state.Snapshots.ReadAllAsync(part.Copy.Pair, Only(path), cancellation);
+            var states = state.Snapshots.StatesOfAsync(part.Copy.Pair, path, cancellation);
             if (await states.LastOrDefaultAsync(one => one.Row.IsDirectory == isDirectory, cancellation) is { } last)
                 return new SavedEntry(part, last);
         }

@@ -36,7 +36,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        _names = (await FindAsync(TreePath.Root, cancellation, isDirectory: true))?.Extra?.Names;
+        _names = (await state.Baselines.FindDirectoryAsync(pair, TreePath.Root, cancellation))?.Extra?.Names;
         await foreach (var operation in operations.WithCancellation(cancellation))
         {
             if (operation is { Kind: OperationKind.Vacate, Baseline: { IsDirectory: true, GoneAt: 0 } directory })
@@ -88,7 +88,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         outdated.ExceptWith(rows.Select(row => row.Path));
         foreach (var path in outdated)
         {
-            if (await FindAsync(path, cancellation) is { } row)
+            if (await state.Baselines.FindFileAsync(pair, path, cancellation) is { } row)
             {
                 rows.Add(row);
             }
@@ -119,7 +119,10 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         }
 
         // A run over a part looks up only the names of what has changed.
-        var recorded = (await FindAsync(TreePath.Root, cancellation, isDirectory: true))?.Extra?.Names?.Names;
+        var recorded = (await state.Baselines.FindDirectoryAsync(pair, TreePath.Root, cancellation))
+            ?.Extra
+            ?.Names
+            ?.Names;
         var reassigned = (_names?.Names ?? [])
             .Where(one => (request.Scope.IsAll || recorded?.Contains(one) == false) && IsReassigned(one))
             .Select(one => one.Key)
@@ -154,7 +157,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
                 || parent.Uid == known.Source.Uid
                 || (parent.Mode & Modes.O22) != 0
                 || await LookAsync(request.Destination, path, cancellation) is not { IsDirectory: true } copy
-                || await FindAsync(path, cancellation, isDirectory: true) is not { } row
+                || await state.Baselines.FindDirectoryAsync(pair, path, cancellation) is not { } row
                 || (row.GoneAt == 0 && !request.EmptiesSource)
             )
             {
@@ -280,7 +283,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
     // Closing a copy changes its status time, which must not count as a change by somebody else.
     private async ValueTask<Operation> AsRecordedAsync(Operation operation, CancellationToken cancellation) =>
         operation is { Destination: { IsFile: true } copy, Baseline: { } planned }
-        && await FindAsync(copy.Path, cancellation) is { Destination: var now } row
+        && await state.Baselines.FindFileAsync(pair, copy.Path, cancellation) is { Destination: var now } row
         && now != planned.Destination
         && row.IsCopy(copy)
             ? operation with
@@ -288,15 +291,6 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
                 Destination = copy with { Ctime = now.Ctime, Mode = now.Mode, Uid = now.Uid },
             }
             : operation;
-
-    private ValueTask<BaselineEntry?> FindAsync(
-        TreePath path,
-        CancellationToken cancellation,
-        bool isDirectory = false
-    ) =>
-        state
-            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .FirstOrDefaultAsync(row => row.IsDirectory == isDirectory && row.Path == path, cancellation);
 
     // The run may not have looked below the directories, and not every kind of job records deletions.
     private async IAsyncEnumerable<BaselineEntry> DeletedAsync(
