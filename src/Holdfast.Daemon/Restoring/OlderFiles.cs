@@ -45,7 +45,9 @@ internal sealed class OlderFiles
             var compared = some.Select(both => new ComparedEntry(
                 both.Right!,
                 past.Inside(both.Right!.Path),
-                both.Left?.Saved
+                both.Left?.Saved,
+                // On a server each comparison is a download.
+                IsInDoubt: to.GetCapability<IRemoteStore>() is null
             ));
             foreach (var ((saved, there), (_, age)) in some.Zip(await states.CompareAsync([.. compared], cancellation)))
                 found.Add(there!, saved, age == EntryAge.Same ? AgeOfSame(there!, saved!, to.Facts.Fidelity) : age);
@@ -84,6 +86,11 @@ internal sealed class OlderFiles
                     ? "kept: it is newer than the snapshot, which does not have it"
                     : "kept: it was changed after the snapshot"
             );
+        else if (age == EntryAge.Undated)
+            Name(
+                there,
+                "kept: it has the saved size and time, but other content, which may be older; to replace it, restore it with --force"
+            );
         else if (age == EntryAge.Stricter)
             Name(
                 there,
@@ -94,7 +101,7 @@ internal sealed class OlderFiles
                 there,
                 "replaced and moved to the trash: no snapshot has it like this, but its time is before that of the saved file"
             );
-        return age is not (EntryAge.Newer or EntryAge.Stricter);
+        return age is not (EntryAge.Newer or EntryAge.Stricter or EntryAge.Undated);
     }
 
     /// <summary>What is to be said about the entries that match no recorded state.</summary>

@@ -94,7 +94,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var path = SourceList.Is(source) ? $"'{source}:.'" : $"{source}:.";
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         if (_writtenSince.Overlaps(_older.Keys))
-            restore += "; those that were written since need --force, see: holdfast findings";
+            restore += "; those that may have been written since need --force, see: holdfast findings";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
@@ -135,19 +135,22 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             .Where(row => row.GoneAt == 0)
             .ToListAsync(cancellation);
         var saved = rows.ToLookup(row => (row.Path, row.IsDirectory));
+        var replaced = operations.Where(one => one.Kind == OperationKind.Replace).Select(one => one.Path).ToHashSet();
         var compared = entries.ConvertAll(entry => new ComparedEntry(
             entry,
             entry.Path,
-            saved[(entry.Path, entry.IsDirectory)].FirstOrDefault()
+            saved[(entry.Path, entry.IsDirectory)].FirstOrDefault(),
+            replaced.Contains(entry.Path)
         ));
-        foreach (var ((entry, path, wanted), age) in await states.CompareAsync(compared, cancellation))
+        foreach (var ((entry, path, wanted, _), age) in await states.CompareAsync(compared, cancellation))
         {
             if (entry.IsDirectory && wanted is not null)
                 _hasOlderDirectories |= OlderStates.HasEarlierTime(entry, wanted, _common);
-            if (age == EntryAge.Newer && wanted is not null && _wereOlder.Contains(path))
+            if (wanted is not null && (age == EntryAge.Undated || (age == EntryAge.Newer && _wereOlder.Contains(path))))
             {
                 _older[path] = wanted;
                 _writtenSince.Add(path);
+                continue;
             }
             if (
                 age is EntryAge.Same or EntryAge.Stricter

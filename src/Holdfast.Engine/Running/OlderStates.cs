@@ -23,6 +23,9 @@ public enum EntryAge
     /// </summary>
     EarlierTime,
 
+    /// <summary>It is another file with the saved size and time, and an unknown content. That can be older or newer.</summary>
+    Undated,
+
     /// <summary>It is newer work.</summary>
     Newer,
 }
@@ -31,7 +34,8 @@ public enum EntryAge
 /// <param name="Entry">The entry.</param>
 /// <param name="Path">Its path in the history.</param>
 /// <param name="Wanted">Its state in the snapshot; null if that has none.</param>
-public sealed record ComparedEntry(Entry Entry, TreePath Path, BaselineEntry? Wanted);
+/// <param name="IsInDoubt">Whether it is read although it looks like that state.</param>
+public sealed record ComparedEntry(Entry Entry, TreePath Path, BaselineEntry? Wanted, bool IsInDoubt);
 
 /// <summary>
 /// Compares the entries of a source with the history of their paths. The first run asks about those that are older
@@ -89,7 +93,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
         foreach (var one in entries)
         {
             var earlier = isDoubtful && one.Wanted is null ? [] : states[one.Path];
-            ages.Add((one, await CompareAsync(one.Entry, one.Wanted, earlier, cancellation)));
+            ages.Add((one, await CompareAsync(one, earlier, cancellation)));
         }
         return ages;
     }
@@ -103,12 +107,12 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
         entry.Mtime < row.Source.Mtime && !common.SameMtime(entry.Mtime, row.Source.Mtime);
 
     private async ValueTask<EntryAge> CompareAsync(
-        Entry entry,
-        BaselineEntry? wanted,
+        ComparedEntry compared,
         IEnumerable<BaselineEntry> history,
         CancellationToken cancellation
     )
     {
+        var (entry, wanted) = (compared.Entry, compared.Wanted);
         // The time of a directory changes with its entries, so it matters only if the directory was deleted.
         bool LooksLike(BaselineEntry row) =>
             entry.IsDirectory && wanted is not null
@@ -139,6 +143,11 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
                         ? EntryAge.Stricter
                         : EntryAge.Older;
             }
+            // Containers of encrypted volumes keep their size and time when they are written.
+            if (likeWanted > 0 && compared.IsInDoubt && !await HasContentAsync(entry, wanted!, cancellation))
+                return (entry.Inode, entry.Btime) == (wanted!.Source.Inode, wanted.Btime)
+                    ? EntryAge.Newer
+                    : EntryAge.Undated;
         }
         // What cannot be read, or has changed since it was listed, is not known to be older.
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)

@@ -219,6 +219,22 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     }
 
     [Fact]
+    public async Task Other_content_with_the_saved_size_and_time_is_named_by_an_update_and_stops_the_first_run()
+    {
+        Shell("echo new > vault; touch -d 2020-01-01 vault");
+        await _stage.DayAsync();
+        Shell("echo old > other; touch -r vault other; mv other vault");
+        LoseState();
+
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--update");
+        var asked = await _stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.Contains("vault: kept: it has the saved size and time", told, StringComparison.Ordinal);
+        Assert.Contains("need --force", asked, StringComparison.Ordinal);
+        Assert.Equal(("old\n", "new\n"), (_stage.Read("data/vault"), _stage.Read("one/vault")));
+    }
+
+    [Fact]
     public async Task A_file_that_was_only_excluded_is_not_taken_for_a_deleted_one()
     {
         WriteFiles(3);
