@@ -8,7 +8,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>Keeps the disk that is connected from silently answering for one that is not.</summary>
 internal static class AbsentSnapshots
 {
-    /// <summary>Checks that no other disk has the wanted snapshot, or a newer one that differs in the path.</summary>
+    /// <summary>Checks that no other disk has the wanted snapshot, a newer one that differs in the path, or later deleted files.</summary>
     /// <param name="state">The state, which knows all disks.</param>
     /// <param name="records">The records of the store that is read.</param>
     /// <param name="store">That store.</param>
@@ -61,7 +61,17 @@ internal static class AbsentSnapshots
                     $"{message}; connect that disk, or choose the older snapshot in {store.Name}: --at {ours?.Run}"
                 );
         }
-        return null;
+        var found = new List<Finding>();
+        foreach (var (disk, part) in newer.Where(_ => request.At is null))
+        {
+            var here = own.Find(one => one.Copy.Pair.Job == part.Copy.Pair.Job) ?? own.FirstOrDefault();
+            if (
+                await CompareDeletedAsync(Read(records, here), Read(state, part), request.Path, disk, cancellation) is
+                { } one
+            )
+                found.Add(one);
+        }
+        return found.MaxBy(one => one.Severity);
 
         // Without a moment, files that the source has lost are restored too, so only those of the other disk count.
         ValueTask<bool> DiffersAsync(SavedPart? here, SavedPart there) =>
@@ -85,6 +95,42 @@ internal static class AbsentSnapshots
     /// <summary>Names a disk that is not connected.</summary>
     public static string Describe(KnownDisk disk) =>
         $"disk {disk.Name} of {disk.Store.Name} (last used {HumanFormat.Utc(disk.Store.SeenAt)}), which is not connected";
+
+    // A later run to the connected disk has seen only that files are gone, not what they last were.
+    private static async Task<Finding?> CompareDeletedAsync(
+        IAsyncEnumerable<SavedEntry> here,
+        IAsyncEnumerable<SavedEntry> there,
+        TreePath wanted,
+        KnownDisk disk,
+        CancellationToken cancellation
+    )
+    {
+        var (lacking, isPresent, isKnown) = ((TreePath?)null, false, false);
+        await foreach (var (ours, theirs) in SortedStreams.JoinAsync(here, there, SavedTree.Compare, cancellation))
+        {
+            isKnown |= ours is not null;
+            isPresent |= ours is { Row.GoneAt: 0 };
+            if (theirs is not { Row: { IsDirectory: false } row })
+                continue;
+            if (ours is null)
+                lacking ??= row.Path;
+            else if (
+                ours.Row.GoneAt > 0
+                && row.PlacedAt > ours.Row.PlacedAt
+                && !SavedState.HasSameContent(ours.Row, row)
+            )
+                return Doubt($"a later version of the deleted {row.Path} is on {Describe(disk)}");
+        }
+        if (lacking is not { } first)
+            return null;
+        if (!isKnown)
+            throw new RestoreException($"{wanted} is on {Describe(disk)}; connect that disk");
+        var doubt = Doubt($"further files that were deleted or renamed, such as {first}, are on {Describe(disk)}");
+        return isPresent ? doubt with { Code = SnapshotFindings.Note, Severity = Severity.Info } : doubt;
+
+        Finding Doubt(string message) =>
+            new(SnapshotFindings.Doubtful, Severity.Warning, wanted, message, "connect that disk");
+    }
 
     // The newest first.
     private static async Task<List<SavedPart>> PartsAsync(

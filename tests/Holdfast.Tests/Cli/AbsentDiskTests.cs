@@ -40,6 +40,19 @@ public sealed class AbsentDiskTests : IDisposable
     }
 
     [Fact]
+    public async Task A_later_run_to_the_connected_disk_does_not_hide_the_deleted_files_of_the_other()
+    {
+        var (_, _, disk) = await UseBothAsync();
+        File.Delete(_stage.Place("data/doc"));
+        File.Delete(_stage.Place("data/new"));
+        await _stage.DayAsync();
+
+        Has($"disk {disk}", await _stage.RunAsync(ExitCode.Failed, "restore", "data:doc"));
+        Has($"disk {disk}", await _stage.RunAsync(ExitCode.Usage, "restore", "data:new"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--to", "./last");
+    }
+
+    [Fact]
     public async Task Another_store_is_preferred_to_an_older_disk()
     {
         await UseBothAsync("one, two");
