@@ -89,7 +89,7 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
         {
             if (StateRows.Current(connection, leg, key)?.Row is not { } current || !SavedState.HasSameContent(current, entry)) return;
             var copy = change.IsRetimed && current.GoneAt == entry.GoneAt ? entry.Destination : current.Destination;
-            entry = current with { Hash = current.Hash ?? entry.Hash, VerifiedAt = entry.VerifiedAt, Destination = copy };
+            entry = current with { Hash = current.Hash ?? entry.Hash, VerifiedAt = entry.VerifiedAt, Destination = copy, Uncopied = current.Uncopied | (entry.Uncopied & UncopiedAttributes.SourceDiffers) };
         }
         if (entry.Hash is null && change.LinkedTo is { } first) entry = WithHashOf(first, entry);
         var isIndexed = change.IsGoneOnly || entry is { GoneAt: > 0 } or { Links: > 1 };

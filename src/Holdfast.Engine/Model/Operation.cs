@@ -207,6 +207,9 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
     /// <summary>Whether the copy in the destination was found damaged, and the source still has the recorded content.</summary>
     public bool IsCopyDamaged { get; init; }
 
+    /// <summary>Whether a check found that only the source lacks the recorded content.</summary>
+    public bool IsSourceDamaged { get; init; }
+
     /// <summary>Whether the file was removed, or is known to have got another content than the recorded one.</summary>
     public bool EndsRecordedContent =>
         Operation.Kind == OperationKind.Remove

@@ -37,6 +37,9 @@ public enum UncopiedAttributes
     /// <summary>In records: the run that saved it was lost with its state, so its metadata was taken from its copy.</summary>
     Inferred = 128,
 
+    /// <summary>In records: a check has read other content in the source, although nothing has written to it.</summary>
+    SourceDiffers = 256,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred | SourceDiffers,
 }

@@ -38,6 +38,7 @@ public static class BaselineUpdates
             if (outcome.IsGivenUp) yield return new BaselineChange(operation.Path, true, null);
             if (outcome.Kind == OutcomeKind.Skipped && operation is { Kind: OperationKind.Vacate, Baseline: { GoneAt: 0 } left }) yield return new BaselineChange(operation.Path, left.IsDirectory, left with { GoneAt = began }) { IsGoneOnly = true };
             if (outcome.IsCopyDamaged && operation.Baseline is { } damaged) yield return new BaselineChange(operation.Path, false, damaged with { VerifiedAt = -now / 1_000_000_000 }) { IsCheckOnly = true };
+            if (outcome.IsSourceDamaged && operation.Baseline is { } intact) yield return new BaselineChange(operation.Path, false, intact with { Uncopied = intact.Uncopied | UncopiedAttributes.SourceDiffers }) { IsCheckOnly = true };
             yield break;
         }
         switch (operation.Kind)
@@ -109,7 +110,7 @@ public static class BaselineUpdates
     {
         if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : Checked);
         if (known is null) return UncopiedAttributes.None;
-        return known.Uncopied & ~(UncopiedAttributes.Malformed | UncopiedAttributes.Inferred) & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
+        return known.Uncopied & ~(UncopiedAttributes.Malformed | UncopiedAttributes.Inferred | UncopiedAttributes.SourceDiffers) & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
     }
 
     // A hash from a doubtful catalog proves nothing until the source was read.

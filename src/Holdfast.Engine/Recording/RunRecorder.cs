@@ -293,7 +293,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome is { Kind: OutcomeKind.Skipped, Operation.CompareContent: true })
             return Finding.SameSizeConflict(path);
         if (outcome is { Kind: OutcomeKind.Failed, Operation.Kind: OperationKind.Check })
-            return new Finding("content", Severity.Error, path, outcome.Message ?? "the content differs from the recorded hash", "if the copy is the damaged side, the next run replaces it; 'holdfast explain' shows its history");
+            return new Finding("content", Severity.Error, path, outcome.Message ?? "the content differs from the recorded hash", outcome.IsSourceDamaged ? outcome.Advice : "if the copy is the damaged side, the next run replaces it; 'holdfast explain' shows its history");
         if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.Check })
             return new Finding("differs", Severity.Info, path, outcome.Message ?? "differs from the record", "the next run of the job corrects it, or reports why not");
         return outcome.Kind switch

@@ -7,6 +7,9 @@ namespace Holdfast.Engine.Transferring;
 /// <summary>Reads a file in both stores and compares it with the record, or if there is none, with each other. Of a file that has left the source, the copy alone is read.</summary>
 internal static class ContentCheck
 {
+    /// <summary>What to do about a source whose content has changed without its times.</summary>
+    public const string SourceAdvice = "repair it with 'holdfast restore FILE --force'; if its content is right, touch it";
+
     /// <summary>Returns a successful outcome if the content is equal, otherwise a failure that names the store with different content.</summary>
     public static async ValueTask<Outcome> ApplyAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
@@ -47,7 +50,8 @@ internal static class ContentCheck
             : recorded.Equals(source) ? $"{destinationName}: content differs from what was written (recorded {recorded}, read {destination}{Where(parts, destination)})"
             : recorded.Equals(destination) ? $"{sourceName}: content changed, but size and time did not (recorded {recorded}, read {source})"
             : $"both {sourceName} and {destinationName} differ from the recorded content ({recorded})";
-        return new Outcome(operation, OutcomeKind.Failed, message) { IsCopyDamaged = source.Equals(recorded) };
+        var failure = new Outcome(operation, OutcomeKind.Failed, message) { IsCopyDamaged = source.Equals(recorded) };
+        return destination.Equals(recorded) ? failure with { IsSourceDamaged = true, Advice = SourceAdvice } : failure;
     }
 
     /// <summary>

@@ -70,7 +70,9 @@ internal sealed class FileTransfer(TransferJob job)
                 if (IsSourceDamaged(operation, staged))
                 {
                     await staged.Write.DisposeAsync();
-                    return (null, new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" });
+                    return (null, operation.Baseline!.IsDamaged
+                        ? new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" }
+                        : new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: a check found it damaged in the source, so its intact copy stays") { Advice = ContentCheck.SourceAdvice });
                 }
                 if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = UncopiedAttributes.Malformed } };
                 if (isUnfinished) staged = staged with { HasGrown = true };
@@ -81,7 +83,7 @@ internal sealed class FileTransfer(TransferJob job)
             if (attempt == Attempts)
             {
                 var message = $"{_source.Facts.Name}: {operation.Path}: kept changing while it was read ({Attempts} attempts)";
-                const string Advice = "stop the program that writes to it during the run, copy a dump or export of its data instead, or exclude the file";
+                const string Advice = "stop the program that writes to it during the run, set 'source-snapshot' if it is on btrfs, copy a dump or export of its data instead, or exclude the file";
                 return (null, new Outcome(operation, OutcomeKind.Failed, message) { Advice = Advice });
             }
         }
@@ -159,7 +161,7 @@ internal sealed class FileTransfer(TransferJob job)
 
     // A source that was not written since, and has other content all the same, is no better than the copy.
     private static bool IsSourceDamaged(Operation operation, StagedOperation staged) =>
-        operation.Baseline is { IsDamaged: true, Hash: { } recorded } row && staged.Write.Hash is { } read && read.Kind == recorded.Kind && !read.Equals(recorded)
+        operation.Baseline is { Hash: { } recorded } row && (row.IsDamaged || row.Uncopied.HasFlag(UncopiedAttributes.SourceDiffers)) && staged.Write.Hash is { } read && read.Kind == recorded.Kind && !read.Equals(recorded)
         && row.Size == staged.SourceRead.Size && row.Source.Mtime == staged.SourceRead.Mtime;
 
     // Some sources detect by themselves that the open file was replaced.
