@@ -84,6 +84,9 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
+    /// <summary>Whether the source lacks files in a directory that was made anew, so that it may never have had them.</summary>
+    public bool MayBeUnrestored { get; init; }
+
     /// <summary>Of the directories that the source lacks, the one with the most files.</summary>
     public (TreePath Path, long Files) MissingDirectory { get; init; }
 }
@@ -153,6 +156,8 @@ public static class PlanGuard
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(rules);
+        if (plan.FirstRun is { MayBeUnrestored: true, Lacking: > 0 } first && !rules.MaxDelete.IsNone)
+            return new Refusal(RunReasons.NotRestored, $"this is the first run to an existing backup, and the source lacks {HumanFormat.Of(first.Lacking, "file")} that may not be restored yet", true);
         var (files, before) = (plan.VanishedFiles, plan.RemovedBefore);
         // A new dump that takes the place of an old one is no loss.
         var net = plan with { RemovedBytes = plan.VanishedBytes - plan.NewBytes, Capacity = null };

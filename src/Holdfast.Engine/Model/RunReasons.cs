@@ -84,6 +84,9 @@ public enum RunReasons
 
     /// <summary>A restore into the source has not ended.</summary>
     UnfinishedRestore = 1 << 24,
+
+    /// <summary>A restored source lacks files that it may never have had, and whose copies would expire. Comes with <see cref="MaxDelete"/>.</summary>
+    NotRestored = 1 << 25,
 }
 
 /// <summary>The names of reasons in messages and JSON. A name never changes.</summary>
@@ -117,6 +120,7 @@ public static class RunReasonNames
         "failed-parts",
         "directory-names",
         "unfinished-restore",
+        "not-restored",
     ];
 
     /// <summary>The name of each reason.</summary>

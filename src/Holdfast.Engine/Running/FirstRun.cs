@@ -25,6 +25,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _undeleted = [];
     private readonly HashSet<TreePath> _writtenSince = [];
     private readonly HashSet<TreePath> _missingDirectories = [];
+    private readonly HashSet<TreePath> _newDirectories = [];
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
     private long _lackingWithoutCopy;
@@ -99,6 +100,11 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
             Unprivileged = _unprivileged,
+            MayBeUnrestored =
+                lacking > 0
+                && _lacking.Keys.Any(path =>
+                    path.Parent.AndAbove().Append(TreePath.Root).Any(_newDirectories.Contains)
+                ),
             MissingDirectory = _lacking
                 .Keys.SelectMany(path => path.Parent.AndAbove().Where(_missingDirectories.Contains).TakeLast(1))
                 .CountBy(directory => directory)
@@ -114,6 +120,11 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         {
             if (operation is { Source: null, Baseline: { IsDirectory: true, GoneAt: 0 } })
                 _missingDirectories.Add(operation.Path);
+            if (
+                operation is { Source: { IsDirectory: true } directory, Baseline: { } known }
+                && IsAnother(directory, known)
+            )
+                _newDirectories.Add(operation.Path);
             if (operation is not { Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row })
                 continue;
             var hasCopy = _common.HasCopy(row.Kind);
@@ -175,6 +186,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _older[path] = wanted;
         }
     }
+
+    private static bool IsAnother(Entry directory, BaselineEntry saved) =>
+        directory.Inode != saved.Source.Inode || (saved.Btime != 0 && directory.Btime != saved.Btime);
 
     // A restore withholds them without root, or if it cannot trust the catalog.
     private async ValueTask<bool> LacksPrivilegesAsync(Entry entry, BaselineEntry saved, CancellationToken cancellation)

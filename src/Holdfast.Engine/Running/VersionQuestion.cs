@@ -35,7 +35,7 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
             overwritten is null ? null : $"{overwritten.Text}; everything is saved, and earlier versions are kept until this is approved",
             vanished is null ? null : $"{vanished.Text}; their copies are kept until this is approved, and then expire by keep.deleted",
             open?.Message);
-        asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished?.Reason ?? RunReasons.None);
+        asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
     }
 
@@ -43,13 +43,15 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     private async Task<bool> AreFilesBackAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
     {
         var open = await Questions.OpenAsync(state, request.Run.Job, request.Run.Destination, cancellation);
-        if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~Results) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
+        if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~(Results | RunReasons.NotRestored)) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
+        var unrestored = open.Where(one => one.First.Reasons.HasFlag(RunReasons.NotRestored)).Select(one => one.First.Started.ToUnixTimeSeconds()).ToHashSet();
         var since = (open.Min(one => one.First.Started) - RunPlan.Together).ToUnixTimeSeconds();
         var asked = open.Min(one => one.First.Started).ToUnixTimeSeconds();
         var (files, bytes, older, olderBytes, left) = (0L, 0L, 0L, 0L, 0L);
         await foreach (var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation))
         {
             if (row.IsDirectory) continue;
+            if (unrestored.Contains(row.GoneAt)) return false;
             if (row.GoneAt >= since) (files, bytes) = (files + 1, bytes + row.Size);
             // What was added since makes the loss no smaller.
             if (row.PlacedAt < asked) (older, olderBytes) = (older + 1, olderBytes + row.Size);

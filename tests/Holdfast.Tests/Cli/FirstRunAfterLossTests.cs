@@ -235,6 +235,30 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     }
 
     [Fact]
+    public async Task Files_that_are_not_restored_yet_do_not_expire_until_they_are_back()
+    {
+        Configure("kind: backup, keep: { days: 2, deleted: 2d }");
+        Shell("mkdir docs videos; for n in 1 2 3 4; do echo $n > docs/$n; done; echo film > videos/film");
+        await _stage.DayAsync();
+        Shell("echo 5 > docs/5");
+        await _stage.DayAsync();
+        Shell("mv ../data ../burnt; mkdir ../data; cp -a ../burnt/docs ../data");
+        LoseState();
+
+        for (var day = 0; day < 6; day++)
+        {
+            _stage.Write("data/work", $"day {day}");
+            Assert.Contains("not-restored", await _stage.RunAsync(ExitCode.Refused, "run"), StringComparison.Ordinal);
+            _stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+
+        Assert.Equal("day 5", _stage.Read("one/work"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:videos");
+        await _stage.DayAsync();
+        Assert.Equal("film\n", _stage.Read("data/videos/film"));
+    }
+
+    [Fact]
     public async Task A_file_that_was_only_excluded_is_not_taken_for_a_deleted_one()
     {
         WriteFiles(3);
