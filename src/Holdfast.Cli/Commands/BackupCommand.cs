@@ -227,7 +227,11 @@ internal sealed class BackupCommand(GlobalOptions globals)
         screen.Line(Printable.Text($"Schedule:    {schedule}"));
         screen.Line(Printable.Text($"Restore:     holdfast restore {DaemonFacade.Quote(folder)} --at last{options}"));
         if (change.Location is { } location)
-            screen.Line(Printable.Text($"New machine: {StoreProtection.RestoreCommand(location, change.Destination)}"));
+            screen.Line(
+                Printable.Text(
+                    $"New machine: {StoreProtection.RestoreCommand(location, change.Destination)}   # or --in-place"
+                )
+            );
         if (context.IsRoot && change is { IsNewJob: true, Destination.Kind: "sftp" })
             screen.Note(
                 "The service logs in as the user 'holdfast', without the SSH keys of root: see docs/stores/sftp.md"

@@ -12,10 +12,11 @@ public sealed class SteadyTimeTests : StateFixture
     [InlineData(7, new double[] { 0, 30 })]
     [InlineData(21, new double[] { 0, 40, 80, 120 })]
     [InlineData(0, new double[] { 0, -400 })]
-    [InlineData(9, new double[] { 0, 1, 401, 402 })]
+    [InlineData(9, new double[] { 0, 1, 51, 52 })]
+    [InlineData(2, new double[] { 0, 1, 401, 402 })]
     [InlineData(3, new double[] { 0, 1, 401, 402, 2, 3 })]
     [InlineData(3, new double[] { 0, 1, -20_000, -19_999.5, 2, 3 })]
-    [InlineData(15, new double[] { 0, 1, 401, 411, 12 })]
+    [InlineData(15, new double[] { 0, 1, 51, 61, 12 })]
     public async Task Each_time_between_runs_counts_as_none_to_seven_days(double expected, double[] clock)
     {
         foreach (var day in clock) await RunAtAsync(day);
@@ -70,7 +71,7 @@ public sealed class SteadyTimeTests : StateFixture
     public async Task The_trash_of_a_run_is_as_old_as_the_run_and_that_of_one_nobody_knows_no_older_than_the_state()
     {
         await RunAtAsync(0);
-        await RunAtAsync(400);
+        await RunAtAsync(50);
         await RunAtAsync(1);
         await RunAtAsync(5);
         TrashedRun[] held = [Held("r2", 900), Held("lost", 4), Held("lost", -50), Held("lost", 900)];
