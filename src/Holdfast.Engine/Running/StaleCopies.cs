@@ -84,7 +84,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             }
         }
 
-        var rows = await DeletedAsync(_closed.Keys, cancellation).ToListAsync(cancellation);
+        var rows = await DeletedAsync([.. _closed.Keys], cancellation).ToListAsync(cancellation);
         outdated.ExceptWith(rows.Select(row => row.Path));
         foreach (var path in outdated)
         {
@@ -294,11 +294,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
 
     // The run may not have looked below the directories, and not every kind of job records deletions.
     private async IAsyncEnumerable<BaselineEntry> DeletedAsync(
-        IReadOnlyCollection<TreePath> directories,
+        TreePath[] directories,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        if (directories.Count == 0)
+        if (directories.Length == 0)
         {
             yield break;
         }
