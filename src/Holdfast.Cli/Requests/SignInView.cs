@@ -65,7 +65,7 @@ internal sealed class SignInView(Screen screen, CommandContext context, bool ope
 
     private void Open(string address)
     {
-        try { using var browser = Process.Start(new ProcessStartInfo("xdg-open", [address]) { RedirectStandardError = true, RedirectStandardOutput = true }); }
+        try { using var browser = Process.Start(new ProcessStartInfo(DaemonFacade.FindProgram("xdg-open"), [address]) { RedirectStandardError = true, RedirectStandardOutput = true }); }
         catch (Exception e) when (e is Win32Exception or InvalidOperationException) { screen.Note("Could not open a browser: open the page yourself"); }
     }
 }

@@ -59,6 +59,18 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_program_named_ssh_in_the_working_directory_is_not_started()
+    {
+        Configure("from: lab, to: server");
+        _lab.Write("file", "saved");
+        Shell.Run("cd \"$1\"; printf '#!/bin/sh\\nexit 9\\n' > ssh; chmod +x ssh", _lab.Directory);
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Equal("saved", Shell.Run("cat \"$1/file\"", _server.Root));
+    }
+
+    [Fact]
     public async Task An_undone_restore_on_a_server_gives_back_the_lists_that_it_has_replaced()
     {
         Configure("from: server, to: copy");

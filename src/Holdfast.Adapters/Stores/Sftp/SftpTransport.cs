@@ -63,7 +63,7 @@ internal sealed class ProcessTransport : SftpTransport
     public static ProcessTransport Start(string program, IReadOnlyList<string> words, string advice, TimeProvider time,
         Dictionary<string, string>? variables = null)
     {
-        var start = new ProcessStartInfo(program) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(Programs.ProgramPath.Of(program)) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var word in words) start.ArgumentList.Add(word);
         foreach (var (name, value) in variables ?? []) start.Environment[name] = value;
         try { return new ProcessTransport(Process.Start(start) ?? throw new SftpConnectionException($"{program} could not be started"), time); }
