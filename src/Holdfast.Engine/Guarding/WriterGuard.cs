@@ -19,7 +19,8 @@ public static class WriterGuard
     /// <param name="known">What the state knows of that.</param>
     /// <param name="self">Who we are.</param>
     /// <param name="source">Where what we carry comes from.</param>
-    public static Refusal? Check(StoreFacts store, WriterRecord? last, KnownWriter known, Installation self, string source)
+    /// <param name="tops">Its top directories, if it is local.</param>
+    public static Refusal? Check(StoreFacts store, WriterRecord? last, KnownWriter known, Installation self, string source, IReadOnlyList<SourceTop>? tops = null)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(self);
@@ -27,7 +28,12 @@ public static class WriterGuard
         var isThisMachine = last?.Installation.Machine == self.Machine;
         if (isThisMachine && known.IsResumed) return null;
         // The state of this very machine was lost.
-        if (isThisMachine && !known.Store && last!.Sources.Contains(source, StringComparer.Ordinal)) return null;
+        if (isThisMachine && !known.Store && last!.Sources.Contains(source, StringComparer.Ordinal))
+        {
+            // A machine whose /etc was restored has the id of the original, but not its disks.
+            if (tops is null or [] || last.Tops is [] || tops.Any(top => last.Tops.Any(its => its == top || (its.FileSystem == top.FileSystem && last.Installation.Host == self.Host)))) return null;
+            isThisMachine = false;
+        }
         return new Refusal(RunReasons.OtherWriter, $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {(store.Kind == "s3" ? "prefix" : "directory")} for each, or take over with: holdfast stores take-over {store.Name}", false);
     }
 

@@ -27,6 +27,9 @@ public sealed record WriterRecord
     /// <summary>Where what it carried comes from, and what runs before it on the same machine carried; the newest first.</summary>
     public required IReadOnlyList<string> Sources { get; init; }
 
+    /// <summary>The top directories of those sources that were local; empty if there were none, or they are not recorded.</summary>
+    public IReadOnlyList<SourceTop> Tops { get; init; } = [];
+
     /// <summary>Whether it began to save changes. Its snapshot is then in the catalog, unless it did not end.</summary>
     public bool IsSaving { get; init; }
 
@@ -49,6 +52,15 @@ public sealed record WriterRecord
         json.WriteString("host", Installation.Host);
         json.WriteStartArray("sources");
         foreach (var source in Sources) json.WriteStringValue(source);
+        json.WriteEndArray();
+        json.WriteStartArray("tops");
+        foreach (var top in Tops)
+        {
+            json.WriteStartObject();
+            json.WriteString("file_system", top.FileSystem);
+            json.WriteNumber("inode", top.Inode);
+            json.WriteEndObject();
+        }
         json.WriteEndArray();
         if (IsSaving) json.WriteBoolean("saving", true);
         if (Lost is not null)
@@ -89,11 +101,18 @@ public sealed record WriterRecord
         Started = record.GetProperty("started").GetDateTimeOffset(),
         Installation = new Installation(record.GetProperty("machine").GetString()!, record.GetProperty("host").GetString()!),
         Sources = [.. record.GetProperty("sources").EnumerateArray().Select(source => source.GetString()!)],
+        Tops = record.TryGetProperty("tops", out var tops)
+            ? [.. tops.EnumerateArray().Select(top => new SourceTop(top.GetProperty("file_system").GetString()!, top.GetProperty("inode").GetUInt64()))] : [],
         IsSaving = record.TryGetProperty("saving", out var saving) && saving.GetBoolean(),
         Number = record.TryGetProperty("number", out var number) ? number.GetInt64() : 0,
         Cluster = record.TryGetProperty("cluster", out var cluster) ? cluster.GetString()! : "",
     };
 }
+
+/// <summary>The top directory of a local source.</summary>
+/// <param name="FileSystem">The id of its file system, without that of a subvolume.</param>
+/// <param name="Inode">Its inode number.</param>
+public readonly record struct SourceTop(string FileSystem, ulong Inode);
 
 /// <summary>What the state knows of who changed a store last.</summary>
 /// <param name="Run">Whether this state made that run. One that it has read from a catalog does not count.</param>

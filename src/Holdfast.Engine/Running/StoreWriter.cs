@@ -18,6 +18,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     private readonly StoreFacts _store = request.Destination.Facts;
     private readonly string _file = request.Claim is null ? FileName : FileOf(request.BaselineJob, request.Source?.Facts.Name ?? "");
     private IReadOnlyList<string> _sources = [];
+    private IReadOnlyList<SourceTop> _tops = [];
     private bool _takesOver;
     private bool _isSigned;
     private WriterRecord? _lost;
@@ -97,10 +98,11 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         var (isThere, last) = await ReadAsync(request.Destination, cancellation);
         var known = await state.Stores.FindWriterAsync(_store, last?.Run, cancellation);
         var isRebuilt = isThere && last is null && known.Store && await IsOursAndDamagedAsync(cancellation);
-        if (isThere && !isRebuilt && WriterGuard.Check(_store, last, known, request.Installation!, Source) is { } refusal) return refusal;
+        _tops = await FindTopsAsync(cancellation);
+        if (isThere && !isRebuilt && WriterGuard.Check(_store, last, known, request.Installation!, Source, _tops) is { } refusal) return refusal;
         _takesOver = known.TakesOver || known.IsResumed;
         // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
-        if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
+        if (last is not null && (known.Run || !known.TakesOver)) (_sources, _tops) = (last.Sources, [.. _tops.Union(last.Tops).Take(MaxSources)]);
         Unknown = last?.Lost ?? (known.Run ? null : last);
         _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
         Outdated = known.IsOutdated ? last : null;
@@ -117,6 +119,19 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     {
         if (request.Claim is not { } claim || Files is null) return;
         if ((await ReadAsync(request.Destination, _file, cancellation)).Record is { } last && last.Number > claim.Number) throw TakenOver(last);
+    }
+
+    // Device numbers change when a file system is mounted again.
+    private async ValueTask<List<SourceTop>> FindTopsAsync(CancellationToken cancellation)
+    {
+        var tops = new List<SourceTop>();
+        foreach (var facts in request.Joined?.Available ?? (request.Source is { } only ? [only.Facts] : []))
+        {
+            if (facts.Kind == "local" && !facts.FileSystemId.StartsWith("dev:", StringComparison.Ordinal)
+                && await LinkedNames.LookAsync(request.Source!, request.Joined is null ? TreePath.Root : TreePath.From(facts.Name), cancellation) is { } top)
+                tops.Add(new SourceTop(facts.FileSystemId.Split('+')[0], top.Inode));
+        }
+        return tops;
     }
 
     // Another installation would have left a catalog, or a segment, that this state does not know.
@@ -160,6 +175,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
             Started = request.Run.Started,
             Installation = request.Installation!,
             Sources = [.. _sources.Where(source => source != Source).Prepend(Source).Take(MaxSources)],
+            Tops = _tops,
             IsSaving = isFinal && request.HasCatalog && !_store.MarkerIsNew,
             Lost = _lost,
             Number = request.Claim?.Number ?? 0,
