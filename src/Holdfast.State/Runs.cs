@@ -174,12 +174,17 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             connection =>
             {
                 // A backup keeps what was deleted, and counts that as skipped.
-                var removed = connection.Prepare(
-                    "SELECT max(0, coalesce(sum(removes + iif(kind = 'backup', skipped, 0) - creates), 0)) "
-                    + "FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
-                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, run.Job).Bind(2, run.Destination).Bind(3, since).First();
+                const string Recent = "FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
+                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL";
+                var removed = Count($"SELECT max(0, coalesce(sum(removes + iif(kind = 'backup', skipped, 0) - creates), 0)) {Recent}");
                 // A name that comes back replaces its kept copy, so no run counts it as created.
-                return Math.Min(removed, (pair is null ? null : SnapshotRows.LostSince(connection, pair.Id, since)) ?? removed);
+                removed = Math.Min(removed, (pair is null ? null : SnapshotRows.LostSince(connection, pair.Id, since)) ?? removed);
+                // git deletes its loose objects when it packs them.
+                return removed == 0 ? 0 : Math.Max(0, removed - Count(
+                    $"SELECT count(*) FROM operations WHERE run IN (SELECT number {Recent}) AND kind IN ({(int)OperationKind.Remove}, {(int)OperationKind.Vacate}) "
+                    + "AND CAST(key AS TEXT) GLOB '*objects/[0-9a-f][0-9a-f]/[0-9a-f]*'"));
+
+                long Count(string query) => connection.Prepare(query).Bind(1, run.Job).Bind(2, run.Destination).Bind(3, since).First();
             },
             cancellation);
 

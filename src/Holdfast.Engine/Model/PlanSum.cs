@@ -7,8 +7,6 @@ public sealed class PlanSum
     private long _bytes;
     private long _finished;
     private long _directoryTimes;
-    private long _vanishedFiles;
-    private readonly PackedObjects _packed = new();
 
     /// <summary>Bytes of new content without holes, as needed at the destination.</summary>
     public long NewBytes { get; private set; }
@@ -16,11 +14,11 @@ public sealed class PlanSum
     /// <summary>Bytes of the files that are removed.</summary>
     public long RemovedBytes { get; private set; }
 
-    /// <summary>Files and links that are removed, without those that git has packed. Directories are only removed once they are empty.</summary>
-    public long RemovedFiles => Of(OperationKind.Remove) - _packed.Removed;
+    /// <summary>Files and links that are removed. Directories are only removed once they are empty.</summary>
+    public long RemovedFiles => Of(OperationKind.Remove);
 
-    /// <summary>The same of those that the source no longer has, and that stay in the destination.</summary>
-    public long VanishedFiles => _vanishedFiles - _packed.Vanished;
+    /// <summary>Files and links that the source no longer has, and that stay in the destination.</summary>
+    public long VanishedFiles { get; private set; }
 
     /// <summary>Their bytes.</summary>
     public long VanishedBytes { get; private set; }
@@ -39,11 +37,10 @@ public sealed class PlanSum
         if (operation is { Kind: OperationKind.Adopt, Path.IsRoot: true }) return;
         _counts[(int)operation.Kind]++;
         _bytes += operation.Bytes;
-        _packed.Add(operation);
         if (operation.NeedsRoom) NewBytes += operation.Source?.Data ?? 0;
         if (operation.Kind == OperationKind.Remove) RemovedBytes += operation.Destination?.Size ?? 0;
         if (operation is { Kind: OperationKind.Vacate, Baseline: { IsDirectory: false, GoneAt: 0 } row })
-            (_vanishedFiles, VanishedBytes) = (_vanishedFiles + 1, VanishedBytes + row.Size);
+            (VanishedFiles, VanishedBytes) = (VanishedFiles + 1, VanishedBytes + row.Size);
         if (operation is not { Kind: OperationKind.FinishDirectory, Destination: not null }) return;
         // The top of a new copy is there before the first run.
         if (operation.Metadata?.Parts == MetadataParts.Mtime || (operation.Path.IsRoot && operation.Baseline is null)) _directoryTimes++;

@@ -160,6 +160,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var room = sum.NewBytes > 0 || sum.NewFiles > 0 || removesMuch ? request.Destination.GetCapability<ICapacityStore>() : null;
         var present = removesMuch && request.ExpiresDeleted && pair is not null
             ? await state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) : null;
+        var packed = request.Source is { } source ? await _stored.Packed.CountAsync(source, cancellation) : default;
         var facts = new PlanFacts
         {
             Tally = PlanSum.Whole(PlanSum.Total(pending, _streamed.ToTally())) with { Entries = counts.DestinationEntries, Failed = _builder.Missed.Failed, Changed = _builder.Missed.Changed },
@@ -173,10 +174,10 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             IsFull = request.Scope.IsAll && request.Claim is null,
             IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
-            RemovedFiles = removed.Files,
+            RemovedFiles = removed.Files - packed.Removed,
             RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Together, cancellation) : 0,
             RemovedBytes = removed.Bytes,
-            VanishedFiles = vanished.Files,
+            VanishedFiles = vanished.Files - packed.Vanished,
             VanishedBytes = vanished.Bytes,
             LeftBytes = present?.LeftBytes - vanished.Bytes + sum.NewBytes + _streamed.ToTally().Bytes,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
@@ -185,7 +186,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         };
         if (!facts.IsFull || !await IsFirstToBackupAsync(cancellation)) return facts;
         FirstRun = new FirstRun(state, request, pair!);
-        return facts with { FirstRun = await FirstRun.ExamineAsync(facts.VanishedFiles, PendingAsync, cancellation) };
+        return facts with { FirstRun = await FirstRun.ExamineAsync(vanished.Files, PendingAsync, cancellation) };
     }
 
     private Finding NewHistory(string host) => new(

@@ -28,6 +28,9 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
     public (long Files, long Bytes) Vanished =>
         (_sum.VanishedFiles - _approved.VanishedFiles, _sum.VanishedBytes - _approved.VanishedBytes);
 
+    /// <summary>The objects of git among both.</summary>
+    public PackedObjects Packed { get; private set; } = new();
+
     /// <summary>Adds operations to the plan.</summary>
     public async ValueTask AddAsync(IReadOnlyList<Operation> operations, CancellationToken cancellation)
     {
@@ -135,7 +138,7 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
         if (_small.MayPair)
         {
             // Pairing changed operations in the state, so they are counted there.
-            (_sum, _approved) = (new PlanSum(), new PlanSum());
+            (_sum, _approved, Packed) = (new PlanSum(), new PlanSum(), new PackedObjects());
             TopLevels.ForgetPlan();
             await foreach (var operation in state.Runs.PendingAsync(request.Run.Id, cancellation)) Count(operation);
         }
@@ -148,7 +151,11 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
         _sum.Add(operation);
         var removes = operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory or OperationKind.Vacate;
         if (removes && IsApproved(operation.Path)) _approved.Add(operation);
-        else TopLevels.Plans(operation);
+        else
+        {
+            TopLevels.Plans(operation);
+            Packed.Add(operation);
+        }
     }
 
     // A run over a few names saw only those. How many files their top-level directories hold is in the baseline.
