@@ -8,7 +8,7 @@ namespace Holdfast.Daemon.Jobs;
 internal static class SelfBackupArchives
 {
     /// <summary>The directory at the root of a store.</summary>
-    public const string Folder = "holdfast-own-state";
+    public const string Folder = ReservedDirectory.SelfBackups;
 
     private const string Purpose = "archives of Holdfast's own state";
     private static readonly FilterRule Rule = FilterRule.Parse($"- /{Folder}/", Purpose);

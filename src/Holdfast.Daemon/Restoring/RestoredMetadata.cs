@@ -68,7 +68,12 @@ internal sealed class RestoredMetadata(
             report(Finding.Malformed(source.Path));
         if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
             report(CutOff(source.Path));
-        if (source.Saved is { GoneAt: > 0 } row && row.Uncopied.HasFlag(UncopiedAttributes.Inferred))
+        // A later run that has seen it in the source has recorded its status time.
+        if (
+            source.Saved is { } row
+            && row.Uncopied.HasFlag(UncopiedAttributes.Inferred)
+            && (row.GoneAt > 0 || (row is { IsDirectory: true, Source.Ctime: 0 } && operation.Destination is null))
+        )
             report(Inferred(source.Path));
         ReportUnkept(operation, wanted, report);
         if (wanted.Uncopied.HasFlag(UncopiedAttributes.Capabilities) && wanted.Xattrs?.HasCapabilities != true)

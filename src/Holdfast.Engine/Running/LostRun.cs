@@ -246,6 +246,8 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                     entry.Mtime >= Nanoseconds(before.Time) || (isSameDisk && entry.Ctime >= Nanoseconds(last.Started))
                 )
                 .Where(entry => request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included)
+                // A new configuration may lack the job that wrote them.
+                .Where(entry => TreePath.Show(entry.Path.Top) != ReservedDirectory.SelfBackups)
                 .Select(entry => entry.Path),
         ];
 

@@ -10,7 +10,11 @@ namespace Holdfast.Engine.Running;
 /// <param name="Path">The directory.</param>
 /// <param name="Filters">The rules of the user. What they exclude is not missed.</param>
 /// <param name="Purpose">What it is used for, for people.</param>
-public sealed record ReservedDirectory(TreePath Path, FilterSet Filters, string Purpose);
+public sealed record ReservedDirectory(TreePath Path, FilterSet Filters, string Purpose)
+{
+    /// <summary>The one at the top of a store for the archives of self-backup jobs.</summary>
+    public const string SelfBackups = "holdfast-own-state";
+}
 
 /// <summary>
 /// Accounts for the files of a source that no planner decides about, although no rule of the user excludes them.

@@ -190,6 +190,23 @@ public sealed class LostRenameTests : IDisposable
         Assert.Empty(Directory.GetFiles(_stage.Place("one/.holdfast"), "orders", SearchOption.AllDirectories));
     }
 
+    [Fact]
+    public async Task An_archive_of_a_self_backup_is_not_taken_for_its_work()
+    {
+        _stage.Write("data/file", "first");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("one/holdfast-own-state/lab.holdfast", "keys");
+        _stage.Write("data/file", "the second");
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+
+        for (var day = 0; day < 5; day++)
+            await _stage.DayAsync();
+
+        Assert.Equal("keys", _stage.Read("one/holdfast-own-state/lab.holdfast"));
+    }
+
     private void LoseRunAfter(string[] written)
     {
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
