@@ -257,7 +257,7 @@ internal sealed class FileTransfer(TransferJob job)
             return isSame ? await KeepAsync(operation, read, hash, cancellation) : null;
         }
         // A file in an archive can be neither read nor changed. It keeps its own metadata.
-        catch (StoreException e) when (e.Fault == StoreFault.Denied && fingerprint is not null && (hasChecksum || (operation.Baseline is null && job.Destination.Facts.Fidelity.SameMtime(copy.Mtime, read.Mtime))))
+        catch (StoreException e) when (e.Fault is StoreFault.Denied or StoreFault.Refused && fingerprint is not null && (hasChecksum || (operation.Baseline is null && job.Destination.Facts.Fidelity.SameMtime(copy.Mtime, read.Mtime))))
         {
             return new Outcome(operation, OutcomeKind.Done, null, copy, hash) { SourceRead = read, Before = copy, HadContent = true };
         }

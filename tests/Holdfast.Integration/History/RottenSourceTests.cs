@@ -29,7 +29,8 @@ public sealed class RottenSourceTests
         {
             (await lab.RunAsync("run")).Ended(0);
             (await lab.RunAsync("run")).Ended(0);
-            Run("umount lab; LC_ALL=C sed -i s/intact-photo/rotten-photo/ image; mount -o loop image lab");
+            // The namespace of another test can keep the disk mounted, and so unflushed.
+            Run("sync -f lab; umount lab; LC_ALL=C sed -i s/intact-photo/rotten-photo/ image; mount -o loop image lab");
             (await lab.RunAsync("verify", "--read")).Ended(1);
             Run("chmod 600 lab/photo");
 

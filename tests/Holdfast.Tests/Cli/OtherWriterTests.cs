@@ -17,6 +17,7 @@ public sealed class OtherWriterTests : IDisposable
         {
             Directory.CreateDirectory(Place(machine, "lab"));
             File.WriteAllText(Place(machine, "lab", "report"), $"of {machine}");
+            File.SetLastWriteTimeUtc(Place(machine, "lab", "report"), DateTime.UnixEpoch.AddYears(machine == "one" ? 50 : 51));
             File.WriteAllText(Place(machine, "own.secret"), "a passphrase that is long enough\n");
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Place(machine, "own.secret"), (UnixFileMode)Modes.O600);
             File.WriteAllText(Place(machine, "holdfast.yaml"), $$"""
