@@ -64,6 +64,17 @@ internal sealed class BackupCommand(GlobalOptions globals)
         if (isChanged && !isDryRun)
             await daemon.SaveAsync(change, cancellation);
         Show(screen, change, isDryRun);
+        if (
+            globals.Context.IsRoot
+            && !isDryRun
+            && change is { IsNewJob: true, Destination: { Encrypt: null, Repository: null, Path: { } top } }
+            && DaemonFacade.IsOpen(top)
+        )
+            screen.Note(
+                Printable.Text(
+                    $"warning: users can reach {top}, and overwrite the copies of their files; close it with 'chmod 700'"
+                )
+            );
         var run = RequestForms.Request(CommandNames.Run, change.Job.Name).With("dry-run", isDryRun);
         if (isDryRun)
             return isChanged ? (int)ExitCode.Done : await globals.SendAsync(parse, run, cancellation);

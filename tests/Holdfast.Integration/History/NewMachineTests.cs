@@ -55,6 +55,44 @@ public sealed class NewMachineTests : IDisposable
         Assert.True(File.Exists(_lab.Copy("file")));
     }
 
+    [Theory]
+    [InlineData("hostname rehearsal; mv lab old; cp -a old lab", 6)]
+    [InlineData("mv lab old; mkdir lab; mount -t tmpfs disk lab; cp -a old/. lab", 6)]
+    [InlineData("hostname container", 0)]
+    [InlineData("mv lab old; cp -a old lab", 0)]
+    public async Task A_machine_with_a_restored_id_does_not_take_the_backup_over(string change, int code)
+    {
+        Assert.SkipUnless(Posix.IsRoot && File.Exists("/etc/machine-id"), "needs root and a machine id");
+        _lab.Write("file", "saved");
+        (await _lab.RunAsync("run")).Ended(0);
+        string[] run = [CliFixture.Executable, "run", "--config", _lab.ConfigFile, "--state", $"{_lab.Directory}/new"];
+
+        var answer = await _lab.StartAsync("unshare", ["-mu", "sh", "-c", $"{change}; exec \"$@\"", "-", .. run]);
+
+        answer.Ended(code);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_empty_disk_is_closed_to_users_and_any_other_gets_a_warning(bool isEmpty)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, whose copies have other owners");
+        File.Delete(_lab.ConfigFile);
+        _lab.Write("file", "saved");
+        Shell.Run(
+            "chmod 755 \"$1\" \"$2\"; mkdir \"$2/$3\"",
+            _lab.Directory,
+            _lab.Copy(""),
+            isEmpty ? "lost+found" : "films"
+        );
+
+        var answer = (await _lab.RunAsync("backup", _lab.Source(""), _lab.Copy(""))).Ended(0);
+
+        Assert.Equal(isEmpty ? "700\n" : "755\n", Shell.Run("stat -c %a \"$1\"", _lab.Copy("")));
+        Assert.Equal(!isEmpty, (answer.Output + answer.Error).Contains("chmod 700", StringComparison.Ordinal));
+    }
+
     private async Task<string> RunAsync(int? code, string file, string content, params string[] arguments)
     {
         var own = Path.Combine(_lab.Directory, file);
