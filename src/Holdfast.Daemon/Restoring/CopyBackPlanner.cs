@@ -135,6 +135,7 @@ internal sealed class CopyBackPlanner(
             || !common.Mode
             || change is not { Source: { } saved, Destination: { } there }
             || saved.Kind != there.Kind
+            || refused.ContainsKey(change.Path)
             || (_reopened is { } above && change.Path.IsBelow(above))
             || (change.Path.IsRoot && takesTop)
             || unfinished.Has(there)

@@ -160,8 +160,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         change is { SourceState: not SideState.Unknown, DestinationState: not SideState.Unknown, Destination: { Unlisted: null } there }
         && (there.Kind != EntryKind.Special || rules.CreatesSpecialFiles)
         && ((change.Baseline is not null && change.DestinationState is not SideState.Content) || rules.Conflict == ConflictRule.Overwrite
-            // What is in a directory is judged by itself.
-            || (rules.IsBackup && (there.IsDirectory || HasOnlyOtherTime(change))));
+            || (rules.IsBackup && HasOnlyOtherTime(change)));
 
     // That proves nothing: a backup may have been copied without its times.
     private static bool HasOnlyOtherTime(Change change) =>
