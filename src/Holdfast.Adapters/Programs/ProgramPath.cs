@@ -14,6 +14,9 @@ public static class ProgramPath
                 .Split(':')
                 .Where(Path.IsPathRooted)
                 .Select(directory => Path.Combine(directory, program))
-                .FirstOrDefault(File.Exists, $"/usr/bin/{program}");
+                .FirstOrDefault(
+                    path => new Files.SystemPathResolver().Resolve(path).End is { Kind: Files.PathStepKind.File },
+                    $"/usr/bin/{program}"
+                );
     }
 }
