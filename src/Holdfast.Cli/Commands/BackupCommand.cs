@@ -67,7 +67,8 @@ internal sealed class BackupCommand(GlobalOptions globals)
         if (
             globals.Context.IsRoot
             && !isDryRun
-            && change is { IsNewJob: true, Destination: { Encrypt: null, Repository: null, Path: { } top } }
+            && change is { IsNewJob: true, Destination.Path: { } top }
+            && !StoreProtection.IsProtected(change.Destination)
             && DaemonFacade.IsOpen(top)
         )
             screen.Note(
