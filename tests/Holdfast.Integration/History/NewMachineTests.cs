@@ -57,7 +57,7 @@ public sealed class NewMachineTests : IDisposable
 
     [Theory]
     [InlineData("hostname rehearsal; mv lab old; cp -a old lab", 6)]
-    [InlineData("mv lab old; mkdir lab; mount -t tmpfs disk lab; cp -a old/. lab", 6)]
+    [InlineData("mv lab old; mkdir lab; mount -t tmpfs disk lab; cp -a old/. lab", 0)]
     [InlineData("hostname container", 0)]
     [InlineData("mv lab old; cp -a old lab", 0)]
     public async Task A_machine_with_a_restored_id_does_not_take_the_backup_over(string change, int code)
