@@ -11,7 +11,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="owners">Translates owners and groups; null to keep their numbers.</param>
 internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
 {
-    // For each directory, those of its states that kept out somebody whom the restored one lets in.
+    // For each directory, its earlier states that were more restrictive than the restored one.
     private readonly Dictionary<(SavedPart, TreePath), List<(SavedState State, Entry Directory)>> _stricter = [];
 
     /// <summary>The first entry that has a stricter mode than it had, with a snapshot that has its own; null for none.</summary>

@@ -84,7 +84,7 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
-    /// <summary>Whether the source lacks files in a directory that was made anew, so that it may never have had them.</summary>
+    /// <summary>Whether files are missing from a recreated directory. They may not have been restored yet.</summary>
     public bool MayBeUnrestored { get; init; }
 
     /// <summary>Of the directories that the source lacks, the one with the most files.</summary>

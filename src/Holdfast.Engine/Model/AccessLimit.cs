@@ -60,7 +60,7 @@ public static class AccessLimit
         return ((directory.Mode ^ Within(directory, other).Mode) & Modes.O111) != 0;
     }
 
-    /// <summary>Whether a directory has another owner than it had, or may let in somebody whom it kept out.</summary>
+    /// <summary>Whether a directory has a new owner, or may grant access to more users than before.</summary>
     public static bool IsOpened(Entry was, Entry now) => was.Uid != now.Uid || IsMoreOpen(now, was);
 
     /// <summary>Whether an entry grants any permission that another one does not.</summary>
