@@ -29,6 +29,9 @@ public sealed class ExternalFile
     /// <summary>What was in it.</summary>
     public ReadOnlyMemory<byte> Content { get; }
 
+    /// <summary>Its status time.</summary>
+    public long Ctime => _entry.Ctime;
+
     /// <summary>Reads a file; links in its path are followed.</summary>
     /// <exception cref="IOException">It is not there, cannot be read, or is not a regular file of a usual size.</exception>
     public static ExternalFile Read(string path) => Read(path, LinuxSystemCalls.Instance);

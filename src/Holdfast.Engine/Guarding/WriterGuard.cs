@@ -30,8 +30,8 @@ public static class WriterGuard
         // The state of this very machine was lost.
         if (isThisMachine && !known.Store && last!.Sources.Contains(source, StringComparer.Ordinal))
         {
-            // A machine whose /etc was restored has the id of the original. A container can have a new name at each start.
-            if (last.Installation.Host == self.Host || tops is null or [] || last.Tops is [] || tops.Intersect(last.Tops).Any()) return null;
+            // A machine whose /etc was restored has the id of the original. A container can be a new system at each start.
+            if (last.Installation.IsSameSystem(self) || tops is null or [] || last.Tops is [] || tops.Intersect(last.Tops).Any()) return null;
             isThisMachine = false;
         }
         return new Refusal(RunReasons.OtherWriter, $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {(store.Kind == "s3" ? "prefix" : "directory")} for each, or take over with: holdfast stores take-over {store.Name}", false);

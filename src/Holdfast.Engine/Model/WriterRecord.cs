@@ -50,6 +50,7 @@ public sealed record WriterRecord
         json.WriteString("started", Started);
         json.WriteString("machine", Installation.Machine);
         json.WriteString("host", Installation.Host);
+        json.WriteNumber("id_written", Installation.IdWritten);
         json.WriteStartArray("sources");
         foreach (var source in Sources) json.WriteStringValue(source);
         json.WriteEndArray();
@@ -99,7 +100,10 @@ public sealed record WriterRecord
     {
         Run = record.GetProperty("run").GetString()!,
         Started = record.GetProperty("started").GetDateTimeOffset(),
-        Installation = new Installation(record.GetProperty("machine").GetString()!, record.GetProperty("host").GetString()!),
+        Installation = new Installation(record.GetProperty("machine").GetString()!, record.GetProperty("host").GetString()!)
+        {
+            IdWritten = record.TryGetProperty("id_written", out var written) ? written.GetInt64() : 0,
+        },
         Sources = [.. record.GetProperty("sources").EnumerateArray().Select(source => source.GetString()!)],
         Tops = record.TryGetProperty("tops", out var tops)
             ? [.. tops.EnumerateArray().Select(top => new SourceTop(top.GetProperty("file_system").GetString()!, top.GetProperty("inode").GetUInt64()))] : [],

@@ -8,6 +8,7 @@ namespace Holdfast.Integration.History;
 [Trait("row", "L13")]
 public sealed class NewMachineTests : IDisposable
 {
+    private const string CopyId = "cp -a /etc/machine-id id; mount --bind id /etc/machine-id";
     private readonly CliFixture _lab = new();
 
     public NewMachineTests() =>
@@ -56,10 +57,10 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Theory]
-    [InlineData("hostname rehearsal; mv lab old; cp -a old lab", 6)]
+    [InlineData($"{CopyId}; mv lab old; cp -a old lab", 6)]
     [InlineData("mv lab old; mkdir lab; mount -t tmpfs disk lab; cp -a old/. lab", 0)]
-    [InlineData("hostname container", 0)]
-    [InlineData("mv lab old; cp -a old lab", 0)]
+    [InlineData($"{CopyId}; hostname container", 0)]
+    [InlineData("hostname renamed; mv lab old; cp -a old lab", 0)]
     public async Task A_machine_with_a_restored_id_does_not_take_the_backup_over(string change, int code)
     {
         Assert.SkipUnless(Posix.IsRoot && File.Exists("/etc/machine-id"), "needs root and a machine id");

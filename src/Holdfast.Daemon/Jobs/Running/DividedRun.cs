@@ -328,7 +328,7 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
             if (
                 SharePart.Parse(name)!.Value.Part.Count != _job.Parts
                 || await StoreWriter.FindLastAsync(store, name, order.Job.From!, cancellation) is { } last
-                    && last.Installation != services.Requests.Installation
+                    && !last.Installation.IsAlike(services.Requests.Installation)
             )
                 await services.State.Findings.ReplaceAsync(
                     name,

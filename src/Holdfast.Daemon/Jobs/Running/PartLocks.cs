@@ -102,7 +102,7 @@ internal sealed class PartLocks(OpenLeases open, Installation? installation, Tim
             {
                 if (
                     await StoreWriter.FindLastAsync(store, name, source, cancellation) is { } last
-                    && last.Installation != installation
+                    && !last.Installation.IsAlike(installation)
                     && (leases.Cluster.Length == 0 || last.Cluster != leases.Cluster)
                 )
                     throw Refused($"{last.Installation.Host} changed {name} last; first run: holdfast run {job.Job}");

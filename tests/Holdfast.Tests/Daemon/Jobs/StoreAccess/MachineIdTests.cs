@@ -30,7 +30,7 @@ public sealed class MachineIdTests
 
     private static (string Machine, string Host) Of(Func<string, string?> read, string host = "nas")
     {
-        var found = new MachineId(read, host).Find();
+        var found = new MachineId(path => (read(path), 1), host).Find();
         return (found.Machine, found.Host);
     }
 }
