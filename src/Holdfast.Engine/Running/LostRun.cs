@@ -153,6 +153,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             Kind = entry.Kind,
             Source = Stamp.Of(operation.Source!) with { Inode = 0, Ctime = 0 },
             Destination = default,
+            Uncopied = operation.Source!.Uncopied & UncopiedAttributes.OwnerListed,
         };
         var written = known with
         {
@@ -256,7 +257,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
 
     // What is new, or took the place of something that the run removed or renamed, with the directories of these.
     // Other unknown entries may be somebody else's.
-    private static List<Outcome> FindAdded(
+    private List<Outcome> FindAdded(
         List<Outcome> outcomes,
         List<BaselineEntry> missing,
         List<Entry> unknown,
@@ -273,7 +274,13 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             .Concat(created.SelectMany(path => path.AndAbove()))
             .ToHashSet();
         var firstFiles = new Dictionary<TreePath, Entry>();
-        foreach (var file in unknown.Where(entry => !entry.IsDirectory))
+        var moved = outcomes
+            .Select(one => one.Operation)
+            .Where(one => one is { Kind: OperationKind.Move, Baseline.KnowsOwner: true });
+        var kept = request.Destination.Facts.Fidelity;
+        foreach (
+            var file in moved.Select(one => one.Source!).Concat(unknown.Where(one => kept.Owner && !one.IsDirectory))
+        )
         {
             foreach (var directory in file.Path.Parent.AndAbove())
                 firstFiles.TryAdd(directory, file);
@@ -287,18 +294,24 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 .Select(Added),
         ];
 
-        // A new directory belongs to root until its run ends. Its files tell whose it is.
+        // A new directory gets its owner when its run ends, and only in some stores. Its files tell whose it is.
         Outcome Added(Entry entry)
         {
             var done = Done(null, entry, "found in the store");
-            return
-                entry is { IsDirectory: true, Uid: 0, Mode: Modes.O700 }
-                && firstFiles.TryGetValue(entry.Path, out var file)
-                ? done with
-                {
-                    Operation = done.Operation with { Source = entry with { Uid = file.Uid, Gid = file.Gid } },
-                }
-                : done;
+            if (
+                !entry.IsDirectory
+                || (kept.Owner && entry is not { Uid: 0, Mode: Modes.O700 })
+                || !firstFiles.TryGetValue(entry.Path, out var file)
+            )
+                return done;
+            var owned = entry with
+            {
+                Uid = file.Uid,
+                Gid = file.Gid,
+                Mode = kept.Mode ? entry.Mode : Modes.O700,
+                Uncopied = UncopiedAttributes.OwnerListed,
+            };
+            return done with { Operation = done.Operation with { Source = owned } };
         }
     }
 

@@ -1,6 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
@@ -102,6 +103,32 @@ public sealed class LostRenameTests : IDisposable
         await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "2", "--update");
 
         Assert.Equal(["new/config=bare", "old/config=bare"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task A_directory_that_it_had_not_finished_comes_back_with_the_owner_of_its_files()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to give files away");
+        _stage.Write("data/old/pay", "private");
+        Posix.Chown(Native("data/old"), 3002, 3003);
+        Posix.Chown(Native("data/old/pay"), 3002, 3003);
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        Directory.Move(_stage.Place("data/old"), _stage.Place("data/new"));
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        Posix.Chown(Native("one/new"), 0, 0);
+        Posix.Chmod(Native("one/new"), Modes.O700);
+        Directory.Delete(_stage.Place("data/new"), recursive: true);
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "run", "backup");
+
+        await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "2", "--to", "./back");
+
+        var restored = Posix.Lstat(Native("back/new"))!;
+        Assert.Equal((3002, 3003), (restored.Uid, restored.Gid));
+
+        byte[] Native(string path) => Posix.Join(_stage.Place(path), []);
     }
 
     [Fact]
