@@ -64,7 +64,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
             if (!plan.Rules.MayThin)
                 return 0;
             // Its last intact version must stay.
-            if (await plan.FindAsync(file.Path, cancellation) is { IsMalformed: true })
+            if (await plan.FindAsync(file.Path, cancellation) is { IsInconsistent: true })
                 continue;
             var versions = await plan
                 .Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation)

@@ -185,7 +185,7 @@ internal sealed record RetentionPlan(
         if (verdicts.All(one => one.Code > RetentionReason.FirstVersion))
             return verdicts;
         current ??= await FindAsync(last.Path, cancellation);
-        var intact = current is { IsMalformed: true } ? await FindIntactHashAsync(last.Path, cancellation) : null;
+        var intact = current is { IsInconsistent: true } ? await FindIntactHashAsync(last.Path, cancellation) : null;
         var before = verdicts.LastOrDefault(one =>
             !one.Version.WasDamaged && (intact?.Equals(one.Version.Hash) ?? current is { IsDamaged: true })
         );
@@ -194,12 +194,12 @@ internal sealed record RetentionPlan(
             : verdicts;
     }
 
-    // The last content of a database that was not damaged when it was saved.
+    // The last content of a file that was consistent when it was saved.
     private ValueTask<ContentHash?> FindIntactHashAsync(TreePath path, CancellationToken cancellation) =>
         Deleter
             .Pairs.ToAsyncEnumerable()
             .SelectMany(pair => State.Snapshots.StatesOfAsync(pair, path, cancellation))
-            .Where(one => one.Row is { Kind: EntryKind.File, IsMalformed: false })
+            .Where(one => one.Row is { Kind: EntryKind.File, IsInconsistent: false })
             .Select(one => one.Row.Hash)
             .LastOrDefaultAsync(cancellation);
 

@@ -66,7 +66,9 @@ internal sealed class RestoredMetadata(
 
         if (source.Saved is { IsMalformed: true })
             report(Finding.Malformed(source.Path));
-        if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
+        if (source.Saved is { IsTorn: true })
+            report(Torn(source.Path));
+        else if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
             report(CutOff(source.Path));
         // A later run that has seen it in the source has recorded its status time.
         if (
@@ -246,6 +248,15 @@ internal sealed class RestoredMetadata(
             path,
             "the run that saved it was lost before it recorded owners, permissions and attributes; it has those of its copy",
             "check them with ls -l and getfacl"
+        );
+
+    private static Finding Torn(TreePath path) =>
+        new(
+            SnapshotRestore.Attributes,
+            Severity.Warning,
+            path,
+            "it kept changing while it was saved, and may be inconsistent",
+            "check it with its application; 'holdfast versions' lists earlier ones"
         );
 
     private static Finding CutOff(TreePath path) =>

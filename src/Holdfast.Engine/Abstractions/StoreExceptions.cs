@@ -83,6 +83,9 @@ public class StoreException : IOException
     /// <summary>Whether the directory of the store cannot be opened until somebody acts: its name is wrong, or its disk is not mounted or does not respond.</summary>
     public bool IsMissing { get; init; }
 
+    /// <summary>Whether a file is in an archive storage class, where it can be neither read nor changed.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>Whether a file was read, but could not be decrypted.</summary>
     public bool IsDamage { get; init; }
 
@@ -94,6 +97,20 @@ public class StoreException : IOException
 
     /// <summary>Whether no new entry can be created in the same directory either.</summary>
     public bool IsOfDirectory { get; init; }
+
+    /// <summary>The same error, as a store around this one reports it.</summary>
+    public StoreException As(string store, TreePath path, StoreFault fault, string cause) =>
+        this is PreconditionFailedException
+            ? new PreconditionFailedException(store, path, cause)
+            : new StoreException(store, path, fault, cause, this)
+            {
+                Advice = Advice,
+                IsPermanent = IsPermanent,
+                IsCold = IsCold,
+                IsDamage = IsDamage,
+                IsMalformed = IsMalformed,
+                IsUnusable = IsUnusable,
+            };
 }
 
 /// <summary>The existing entry is not the expected one; nothing was changed.</summary>

@@ -64,6 +64,12 @@ public sealed record BaselineEntry
     /// <summary>See <see cref="UncopiedAttributes.Malformed"/>.</summary>
     public bool IsMalformed => (Uncopied & UncopiedAttributes.Malformed) != 0;
 
+    /// <summary>See <see cref="UncopiedAttributes.Torn"/>.</summary>
+    public bool IsTorn => (Uncopied & UncopiedAttributes.Torn) != 0;
+
+    /// <summary>Whether programs may be unable to use the content, so that the last other one must stay.</summary>
+    public bool IsInconsistent => IsMalformed || IsTorn;
+
     /// <summary>Whether it has set-id bits, capabilities or flags that only root can set, or is a privileged device.</summary>
     public bool HasPrivileges =>
         (Kind == EntryKind.File && (Source.Mode & Entry.SetIds) != 0)

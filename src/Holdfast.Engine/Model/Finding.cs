@@ -72,6 +72,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of a database that was damaged when it was saved.</summary>
     public const string DamagedDatabase = "damaged-database";
 
+    /// <summary>What to do about a file that keeps changing.</summary>
+    public const string BusyAdvice = "stop the program that writes to it during the run, set 'source-snapshot' if it is on btrfs, copy a dump or export of its data instead, or exclude the file";
+
     /// <summary>A database whose copy is as damaged as its source.</summary>
     public static Finding Malformed(TreePath path) => new(
         DamagedDatabase, Severity.Warning, path, "the database was already damaged when it was saved",

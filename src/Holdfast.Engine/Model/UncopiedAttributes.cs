@@ -40,6 +40,9 @@ public enum UncopiedAttributes
     /// <summary>In records: a check has read other content in the source, although nothing has written to it.</summary>
     SourceDiffers = 256,
 
+    /// <summary>In records: the file kept changing while it was read, so its content is a mixture of several moments.</summary>
+    Torn = 512,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred | SourceDiffers,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred | SourceDiffers | Torn,
 }

@@ -118,7 +118,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         foreach (var outcome in outcomes.Select(Settled))
         {
             if (pair is not null) changes.AddRange(BaselineUpdates.Of(outcome, now, _began));
-            Count(outcome);
+            Count(AsCounted(outcome));
         }
         var next = pair is null ? [] : announced.SelectMany(outcome => BaselineUpdates.Of(outcome, now, _began)).Select(change => change.Entry).OfType<BaselineEntry>().ToArray();
         foreach (var change in changes.Where(change => change is { Entry: { IsMalformed: true, GoneAt: 0 }, IsCheckOnly: false }))
@@ -183,6 +183,12 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         return missing.Count == 0 ? null : new Finding("headers", Severity.Warning, outcome.Operation.Path,
             $"copied without user metadata that does not fit into the 2 KB that S3 allows: {string.Join(", ", missing)}", "use shorter user metadata");
     }
+
+    // A torn copy is recorded, but its run has not saved the file.
+    private static Outcome AsCounted(Outcome outcome) =>
+        outcome is { Kind: OutcomeKind.Done, SourceRead: { } read } && read.Uncopied.HasFlag(UncopiedAttributes.Torn)
+            ? outcome with { Kind = OutcomeKind.Failed, IsDue = false, Message = "it kept changing while it was read, so its copy may be inconsistent", Advice = Finding.BusyAdvice }
+            : outcome;
 
     private void Count(Outcome outcome)
     {

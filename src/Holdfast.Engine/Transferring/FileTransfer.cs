@@ -7,7 +7,7 @@ namespace Holdfast.Engine.Transferring;
 /// <param name="Operation">The operation it belongs to.</param>
 /// <param name="Write">The write.</param>
 /// <param name="SourceRead">The source as it was opened.</param>
-/// <param name="HasGrown">Whether the source has grown since, or is about to; the next run copies the appended data.</param>
+/// <param name="HasGrown">Whether the source has grown or changed since, or is about to; the next run copies it again.</param>
 internal sealed record StagedOperation(Operation Operation, IStagedWrite Write, Entry SourceRead, bool HasGrown = false)
 {
     /// <summary>Its outcome once it has its final name.</summary>
@@ -20,6 +20,9 @@ internal sealed class FileTransfer(TransferJob job)
 {
     private const int Attempts = 3;
     private const int LongestPause = 3600;
+
+    // The seconds for which a whole copy is worth more than a newer one that is torn. Less than between two nightly runs.
+    private const int WholeCopyLife = 12 * 3600;
 
     // Formats that are checked consist of pages. That saves reading the copies of most emptied logs.
     private const int SmallestPage = 512;
@@ -65,7 +68,7 @@ internal sealed class FileTransfer(TransferJob job)
             // The beginning of a dump must not take the place of a whole one.
             if (isShorter && isUnfinished) return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: is still being written") { IsDue = true });
             var isMalformed = _formats is not null && await IsMalformedAsync(_formats, operation, reader.Entry, cancellation);
-            if (await TryStageAsync(operation, reader, directory, cancellation) is { } staged)
+            if (await TryStageAsync(operation, reader, directory, attempt == Attempts && TakesTorn(operation, reader.Entry), cancellation) is { } staged)
             {
                 if (IsSourceDamaged(operation, staged))
                 {
@@ -74,7 +77,7 @@ internal sealed class FileTransfer(TransferJob job)
                         ? new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" }
                         : new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: a check found it damaged in the source, so its intact copy stays") { Advice = ContentCheck.SourceAdvice });
                 }
-                if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = UncopiedAttributes.Malformed } };
+                if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = staged.SourceRead.Uncopied | UncopiedAttributes.Malformed } };
                 if (isUnfinished) staged = staged with { HasGrown = true };
                 if (known is null || staged.HasGrown || !known.Equals(staged.Write.Hash)) return (staged, null);
                 await staged.Write.DisposeAsync();
@@ -83,11 +86,16 @@ internal sealed class FileTransfer(TransferJob job)
             if (attempt == Attempts)
             {
                 var message = $"{_source.Facts.Name}: {operation.Path}: kept changing while it was read ({Attempts} attempts)";
-                const string Advice = "stop the program that writes to it during the run, set 'source-snapshot' if it is on btrfs, copy a dump or export of its data instead, or exclude the file";
-                return (null, new Outcome(operation, OutcomeKind.Failed, message) { Advice = Advice });
+                return (null, new Outcome(operation, OutcomeKind.Failed, message) { Advice = Finding.BusyAdvice });
             }
         }
     }
+
+    // The image of a running machine is never quiet. Databases have their own ways to give one state.
+    private bool TakesTorn(Operation operation, Entry file) =>
+        job.KeepsVersions && !file.IsSizeUnknown
+        && (operation is not { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsTorn: false } whole }
+            || (file.Size >= whole.Size && job.Time.GetUtcNow().ToUnixTimeSeconds() - whole.PlacedAt > WholeCopyLife));
 
     // Its writer may just have paused.
     private async ValueTask<bool> IsUnfinishedDumpAsync(Entry file, CancellationToken cancellation) =>
@@ -165,19 +173,21 @@ internal sealed class FileTransfer(TransferJob job)
         && row.Size == staged.SourceRead.Size && row.Source.Mtime == staged.SourceRead.Mtime;
 
     // Some sources detect by themselves that the open file was replaced.
-    private async ValueTask<StagedOperation?> TryStageAsync(Operation operation, IContentReader reader, IStagedDirectory? directory, CancellationToken cancellation)
+    private async ValueTask<StagedOperation?> TryStageAsync(Operation operation, IContentReader reader, IStagedDirectory? directory, bool takesTorn, CancellationToken cancellation)
     {
-        try { return await StageFileAsync(operation, reader, directory, cancellation); }
+        try
+        {
+            // A torn copy must be read exactly once, or it would not have its hash.
+            return takesTorn || job.Destination.GetCapability<IStagingStore>() is null
+                ? await WriteFileAsync(operation, reader, directory, takesTorn, cancellation)
+                : await StageFileAsync(operation, reader, directory, cancellation);
+        }
         catch (PreconditionFailedException e) when (e.Store == _source.Facts.Name) { return null; }
     }
 
-    /// <summary>
-    /// Stages content; null if it changed while it was read. Without staging, the change must be detected before the end of the content is
-    /// written; a staged write can still be deleted afterwards.
-    /// </summary>
+    /// <summary>Stages content; null if it changed while it was read.</summary>
     private async ValueTask<StagedOperation?> StageFileAsync(Operation operation, IContentReader reader, IStagedDirectory? directory, CancellationToken cancellation)
     {
-        if (job.Destination.GetCapability<IStagingStore>() is null) return await WriteFileAsync(operation, reader, cancellation);
         var staged = await StageAsync(operation, reader.Entry, new PrefixReader(reader), directory, cancellation);
         var change = ReadingChange.Other;
         try { change = await ContentComparer.ChangeAsync(_source, reader, staged.Hash ?? ContentHash.Empty, job.Progress, cancellation); }
@@ -188,11 +198,17 @@ internal sealed class FileTransfer(TransferJob job)
         return change == ReadingChange.Other ? null : new StagedOperation(operation, staged, reader.Entry, change == ReadingChange.Growth);
     }
 
-    private async ValueTask<StagedOperation?> WriteFileAsync(Operation operation, IContentReader reader, CancellationToken cancellation)
+    // Without staging, a change must be detected before the end of the content is written.
+    private async ValueTask<StagedOperation?> WriteFileAsync(Operation operation, IContentReader reader, IStagedDirectory? directory, bool takesTorn, CancellationToken cancellation)
     {
-        await using var content = new ChangeDetectingReader(_source, reader, job.Progress);
-        try { return new StagedOperation(operation, await StageAsync(operation, reader.Entry, content, null, cancellation), reader.Entry, content.Change == ReadingChange.Growth); }
-        catch (IOException) when (content.Change == ReadingChange.Other) { return null; }
+        await using var content = new ChangeDetectingReader(_source, reader, job.Progress, takesTorn);
+        try
+        {
+            var write = await StageAsync(operation, reader.Entry, content, directory, cancellation);
+            var read = content.Change == ReadingChange.Other ? reader.Entry with { Uncopied = reader.Entry.Uncopied | UncopiedAttributes.Torn } : reader.Entry;
+            return new StagedOperation(operation, write, read, content.Change != ReadingChange.None);
+        }
+        catch (IOException) when (content.IsRefused) { return null; }
     }
 
     private async ValueTask<StagedOperation> StageLinkAsync(Operation operation, Entry source, IStagedDirectory? directory, CancellationToken cancellation)
@@ -257,7 +273,7 @@ internal sealed class FileTransfer(TransferJob job)
             return isSame ? await KeepAsync(operation, read, hash, cancellation) : null;
         }
         // A file in an archive can be neither read nor changed. It keeps its own metadata.
-        catch (StoreException e) when (e.Fault is StoreFault.Denied or StoreFault.Refused && fingerprint is not null && (hasChecksum || (operation.Baseline is null && job.Destination.Facts.Fidelity.SameMtime(copy.Mtime, read.Mtime))))
+        catch (StoreException e) when (e.IsCold && (hasChecksum || (operation.Baseline is null && job.Destination.Facts.Fidelity.SameMtime(copy.Mtime, read.Mtime))))
         {
             return new Outcome(operation, OutcomeKind.Done, null, copy, hash) { SourceRead = read, Before = copy, HadContent = true };
         }

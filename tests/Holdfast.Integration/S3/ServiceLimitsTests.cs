@@ -58,6 +58,23 @@ public sealed class ServiceLimitsTests
         Assert.Equal("renamed before", await File.ReadAllTextAsync(back + "/moved", Cancellation));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task An_unreadable_object_counts_as_a_copy_only_in_an_archive(bool isArchived, int code)
+    {
+        var bucket = new FakeS3(TimeProvider.System);
+        await using var s3 = await HandlerServer.StartAsync(bucket);
+        using var lab = await LabAsync(s3, "region: us-east-1");
+        lab.Write("f", "first");
+        File.SetLastWriteTimeUtc(lab.Source("f"), DateTime.UnixEpoch.AddSeconds(1_700_000_000));
+        bucket.Plant("f", "first"u8.ToArray(), new Dictionary<string, string> { ["x-amz-meta-mtime"] = "1700000000" }, "\"opaque\"");
+        if (isArchived) bucket.Archive("f");
+        else bucket.Denied.Add("s3:GetObject f");
+
+        (await lab.RunAsync("run")).Ended(code);
+    }
+
     private static async Task<CliFixture> LabAsync(HandlerServer s3, string words)
     {
         var lab = new CliFixture();

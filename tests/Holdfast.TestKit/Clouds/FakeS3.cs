@@ -73,7 +73,7 @@ public sealed class FakeS3(TimeProvider time) : HttpMessageHandler
     /// <summary>Whether an empty page is continued by itself.</summary>
     public bool RepeatsToken { get; init; }
 
-    /// <summary>Actions that the account may not do, in the words of AWS.</summary>
+    /// <summary>Actions that the account may not do, in the words of AWS. With a key behind it, one is denied for that content alone.</summary>
     public ISet<string> Denied { get; } = new HashSet<string>(StringComparer.Ordinal);
 
     /// <summary>Requests answered.</summary>
@@ -213,7 +213,7 @@ public sealed class FakeS3(TimeProvider time) : HttpMessageHandler
 
     // Without the permission to list, a missing object is answered like a forbidden one.
     private HttpResponseMessage? Deny(FakeCall call) => call.Actions(_objects.GetValueOrDefault(call.Source ?? "") is { Tags.Count: > 0 }, _objects.ContainsKey(call.Key))
-        .Any(Denied.Contains) ? Fault(HttpStatusCode.Forbidden, call.Method == HttpMethod.Head ? null : "AccessDenied") : null;
+        .Any(action => Denied.Contains(action) || (call.Method != HttpMethod.Head && Denied.Contains($"{action} {call.Key}"))) ? Fault(HttpStatusCode.Forbidden, call.Method == HttpMethod.Head ? null : "AccessDenied") : null;
 
     private HttpResponseMessage? Body(FakeCall call)
     {

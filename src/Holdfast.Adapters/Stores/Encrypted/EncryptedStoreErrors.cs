@@ -18,7 +18,6 @@ internal static class EncryptedStoreErrors
     {
         if (e.Store != store || e.Path == path) return e;
         var cause = longest <= LongestName ? e.Cause : $"{e.Cause} (encrypted, its longest name takes {longest} bytes: a name of more than 143 bytes is too long for many servers, unless they are encrypted with names: false)";
-        return e is PreconditionFailedException ? new PreconditionFailedException(store, path, cause)
-            : e.GetType() == typeof(StoreException) ? new StoreException(store, path, e.Fault, cause, e) { IsDamage = e.IsDamage } : e;
+        return e is PreconditionFailedException || e.GetType() == typeof(StoreException) ? e.As(store, path, e.Fault, cause) : e;
     }
 }

@@ -255,16 +255,7 @@ internal sealed class JoinedStore
             member.Fail(error);
         var path = SourceList.Join(member.Directory, error.Path);
         var fault = member.Failure is null ? error.Fault : StoreFault.Other;
-        return error is PreconditionFailedException
-            ? new PreconditionFailedException(Facts.Name, path, error.Cause)
-            : new StoreException(Facts.Name, path, fault, error.Cause, error)
-            {
-                Advice = error.Advice,
-                IsPermanent = error.IsPermanent,
-                IsDamage = error.IsDamage,
-                IsMalformed = error.IsMalformed,
-                IsUnusable = error.IsUnusable,
-            };
+        return error.As(Facts.Name, path, fault, error.Cause);
     }
 
     private async IAsyncEnumerable<List<Listed<Entry>>> GroupsAsync(

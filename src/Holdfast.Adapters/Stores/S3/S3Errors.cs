@@ -58,7 +58,7 @@ internal static class S3Errors
         S3RefusedException { StatusCode: HttpStatusCode.PreconditionFailed } => StoreErrors.Changed(store, path),
         S3RefusedException { ErrorCode: "InvalidObjectState" } e =>
             new StoreException(store, path, StoreFault.Denied, "is in an archive storage class and cannot be read before it is retrieved (InvalidObjectState)",
-                e) { Advice = "request its retrieval with 'holdfast restore --retrieve', or exclude it" },
+                e) { IsCold = true, Advice = "request its retrieval with 'holdfast restore --retrieve', or exclude it" },
         S3RefusedException { ErrorCode: "KeyTooLongError" } e =>
             new StoreException(store, path, StoreFault.Other, "the name is too long for the bucket (KeyTooLongError)",
                 e) { Advice = "shorten the name or that of a parent directory, or exclude it" },

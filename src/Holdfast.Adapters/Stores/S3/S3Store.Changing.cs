@@ -234,6 +234,9 @@ internal sealed partial class S3Store
     private void CheckReadable(ObjectHead head, TreePath path, string effect)
     {
         if (head is { IsArchived: true, Size: > 0 })
-            throw Fail(path, StoreFault.Refused, $"is in an archive storage class: {effect}");
+            throw new StoreException(Name, path, StoreFault.Refused, $"is in an archive storage class: {effect}")
+            {
+                IsCold = true,
+            };
     }
 }

@@ -73,6 +73,30 @@ public sealed class GrowingFileTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(false, 1, "before")]
+    [InlineData(true, 1, "before")]
+    [InlineData(false, 13, "image")]
+    [InlineData(true, 13, "image")]
+    public async Task A_backup_takes_a_torn_copy_in_place_of_an_old_one(bool writesAtOnce, int hours, string kept)
+    {
+        await _lab.BuildAsync(_lab.Source, "log = before");
+        await RunAsync(writesAtOnce, keepsVersions: true);
+        _lab.Time.Advance(TimeSpan.FromHours(hours));
+        Change("0: image");
+        var edits = 0;
+        WhileItIsRead(() => $"{++edits}: image");
+
+        var run = await RunAsync(writesAtOnce, keepsVersions: true);
+
+        Assert.Equal((RunState.Partial, 1L), (run.State, run.Tally.Failed));
+        Assert.EndsWith(kept, await ReadAsync(_lab.Destination), StringComparison.Ordinal);
+        Assert.Contains("kept changing", Assert.Single(await FindingsAsync("mirror")).Message, StringComparison.Ordinal);
+        _faults.Heal();
+        Assert.Equal(RunState.Succeeded, (await RunAsync(writesAtOnce, keepsVersions: true)).State);
+        Assert.Equal(_content, await ReadAsync(_lab.Destination));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_upload_that_is_completed_during_a_run_is_copied_whole_by_it(bool isFirst)
@@ -130,10 +154,10 @@ public sealed class GrowingFileTests : IAsyncDisposable
         return (run.State, run.Tally.Done);
     }
 
-    private Task<RunRecord> RunAsync(bool writesAtOnce)
+    private Task<RunRecord> RunAsync(bool writesAtOnce, bool keepsVersions = false)
     {
         _lab.Time.Advance(TimeSpan.FromSeconds(10));
-        return _lab.Engine.RunAsync(_lab.Request() with { Source = new FaultyStore(_lab.Source, _faults), Destination = writesAtOnce ? new LimitedStore(_lab.Destination, typeof(IStagingStore)) : _lab.Destination }, TestContext.Current.CancellationToken);
+        return _lab.Engine.RunAsync(_lab.Request() with { KeepsVersions = keepsVersions, Source = new FaultyStore(_lab.Source, _faults), Destination = writesAtOnce ? new LimitedStore(_lab.Destination, typeof(IStagingStore)) : _lab.Destination }, TestContext.Current.CancellationToken);
     }
 
     // Each reading meets the next change, the second one of a file that grew too.
