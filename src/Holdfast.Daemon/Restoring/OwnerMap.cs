@@ -39,6 +39,7 @@ internal sealed class OwnerMap
     private readonly ConcurrentDictionary<NamedAccount, bool> _used = new();
     private bool _hasOwnAccounts;
     private bool _replacesAccounts;
+    private bool _isAlone;
 
     private OwnerMap(RecordedNames recorded, Dictionary<NamedAccount, Match> here) =>
         (_recorded, _here) = (recorded, here);
@@ -137,13 +138,28 @@ internal sealed class OwnerMap
             .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
-        if (_replacesAccounts && names.Count > 0)
+        if (_replacesAccounts && _isAlone && names.Count > 0)
             yield return new Finding(
                 Code,
                 Severity.Warning,
                 path,
                 $"these accounts now have other numbers, so their files on this machine have other owners: {string.Join(", ", names)}",
                 "repeat earlier restores with --force, and change the owners of other files"
+            );
+        // Such as the account that the installer has made. No restore corrects the owners of its files.
+        var displaced = _here
+            .Where(one => one is { Key.Account: { IsGroup: false, Id: >= FirstLogin }, Value.Other: not null })
+            .Select(one => $"{one.Value.Other} (now {(one.Key.Name.Length > 0 ? one.Key.Name : one.Key.Account.Id)})")
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        if (_replacesAccounts && displaced.Count > 0)
+            yield return new Finding(
+                Code,
+                Severity.Warning,
+                path,
+                $"users of this machine have lost their numbers, and with them their files: {string.Join(", ", displaced)}",
+                "remove those files or change their owner, beginning with the home directories"
             );
     }
 
@@ -155,7 +171,7 @@ internal sealed class OwnerMap
     {
         var (isGroup, id, hasName) = (named.Account.IsGroup, named.Account.Id, named.Name.Length > 0);
         if (hasName && idOf(named.Name, isGroup) is { } number)
-            return new Match(number, IsKnown: true);
+            return new Match(number, IsKnown: true, number == id ? null : nameOf(id, isGroup));
         if (nameOf(id, isGroup) is not { } other)
             return new Match(id, IsKnown: !hasName);
         // A low number without a name is that of a service in a container, which needs it.
@@ -287,13 +303,13 @@ internal sealed class OwnerMap
         if ($"{to.Facts.Location.TrimEnd('/')}/{name}" != $"/{PasswordFile}")
             return _recorded.LocationOf(path) == "/";
         // A restore of all sources gives the others the new numbers.
-        _replacesAccounts = request is { Force: true, IsOfAllSources: false };
+        (_replacesAccounts, _isAlone) = (request.Force, !request.IsOfAllSources);
         return request.Force || await to.StatAsync(name, cancellation) is null;
     }
 
     /// <summary>What a recorded account is on this machine.</summary>
     /// <param name="Number">The number that its entries get.</param>
     /// <param name="IsKnown">Whether this machine has the same name for that number, or also none.</param>
-    /// <param name="Other">The account that has the recorded number of an unknown one; null for none.</param>
+    /// <param name="Other">The other account that has the recorded number here; null for none.</param>
     internal readonly record struct Match(int Number, bool IsKnown, string? Other = null);
 }

@@ -66,6 +66,8 @@ internal sealed class RestoredMetadata(
 
         if (source.Saved is { IsMalformed: true })
             report(Finding.Malformed(source.Path));
+        if (request.IsOfBackup && operation.Kind == OperationKind.Replace && IsListOfDisks(source.Path))
+            report(OtherDisks(source.Path));
         if (source.Saved is { IsTorn: true })
             report(Torn(source.Path));
         else if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
@@ -248,6 +250,18 @@ internal sealed class RestoredMetadata(
             path,
             "the run that saved it was lost before it recorded owners, permissions and attributes; it has those of its copy",
             "check them with ls -l and getfacl"
+        );
+
+    private bool IsListOfDisks(TreePath path) =>
+        path.Name.EndsWith("tab"u8) && $"{to.Facts.Location.TrimEnd('/')}/{path}" is "/etc/fstab" or "/etc/crypttab";
+
+    private static Finding OtherDisks(TreePath path) =>
+        new(
+            SnapshotRestore.Attributes,
+            Severity.Warning,
+            path,
+            "it names the disks of the saved machine, without which this one may not boot",
+            "check it with 'findmnt --verify', and the network settings too; the replaced files are in the trash"
         );
 
     private static Finding Torn(TreePath path) =>
