@@ -24,6 +24,8 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
 
     public ForeignLock? ForeignLock { get; private set; }
 
+    public WriterRecord? Writer { get; set; }
+
     /// <summary>Whether the repository was created.</summary>
     public bool Exists => _open is not null;
 
@@ -60,6 +62,14 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         if (disk is not null)
             await new RepositoryReserve(Repository).KeepAsync(disk, cancellation);
         return new Held(this);
+    }
+
+    public async ValueTask<WriterRecord?> FindWriterAsync(CancellationToken cancellation)
+    {
+        if (!Exists)
+            return null;
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        return FindWriter();
     }
 
     public async ValueTask<(string Host, long Files)?> FindPredecessorAsync(
@@ -166,7 +176,10 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
     {
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
         if (!Series.IsForeign(pair.Job) && await WriterOfAsync(state, pair, cancellation) is { } writer)
-            await writer.WriteAsync(run, _lock!, _checkedIn, cancellation);
+            await writer.WriteAsync(run, Writer, _lock!, _checkedIn, cancellation);
+        // A take-over lasts until a snapshot shows it.
+        if (Writer is not null && FindWriter()?.Run == Writer.Run)
+            await state.Stores.TakeOverAsync(store.Name, false, cancellation);
     }
 
     public async ValueTask<bool> IsWrittenAsync(IStateDb state, SyncPair pair, CancellationToken cancellation) =>
@@ -403,6 +416,14 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             ),
         ];
     }
+
+    // Each new writer has a greater number, whatever its clock shows.
+    private WriterRecord? FindWriter() =>
+        Open
+            .Snapshots.All.Where(one => one.Host == options.HostName)
+            .Select(one => one.Own?.Writer)
+            .OfType<WriterRecord>()
+            .MaxBy(one => (one.Number, one.Started));
 
     private IEnumerable<Finding> FindObstacles()
     {

@@ -27,15 +27,22 @@ internal sealed class SeriesWriter(
 
     /// <summary>See <see cref="IRepository.WriteAsync"/>.</summary>
     /// <param name="run">The run.</param>
+    /// <param name="writer">Who made it; null if that is not recorded.</param>
     /// <param name="held">The lock.</param>
     /// <param name="checkedIn">The generation of the index in which this run has checked the rows; null for none.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    public async Task WriteAsync(RunRecord run, RepositoryLock held, long? checkedIn, CancellationToken cancellation)
+    public async Task WriteAsync(
+        RunRecord run,
+        WriterRecord? writer,
+        RepositoryLock held,
+        long? checkedIn,
+        CancellationToken cancellation
+    )
     {
         var recorded = await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation);
         // A snapshot of half a run would be what 'restic restore latest' returns.
         if (recorded.Count > 0 && run.State is RunState.Succeeded or RunState.Partial or RunState.Refused)
-            await AddAsync(recorded, run, held, checkedIn, cancellation);
+            await AddAsync(recorded, run, writer, held, checkedIn, cancellation);
         await open.Snapshots.RepairAsync(cancellation);
         if (checkedIn is not null && _repository.Index.ListPacks(onlyUnlisted: true).Count == 0)
             await _repository.DeleteDamagedIndexesAsync(cancellation);
@@ -118,6 +125,7 @@ internal sealed class SeriesWriter(
     private async Task AddAsync(
         IReadOnlyList<Snapshot> recorded,
         RunRecord run,
+        WriterRecord? signature,
         RepositoryLock held,
         long? checkedIn,
         CancellationToken cancellation
@@ -156,7 +164,7 @@ internal sealed class SeriesWriter(
                 Tree = tree,
                 Paths = [path],
                 Tags = With(file.Tags, SnapshotFile.IncompleteTag, isIncomplete),
-                Own = file.Own! with { LacksFiles = writer.LacksFiles, Top = top },
+                Own = file.Own! with { LacksFiles = writer.LacksFiles, Top = top, Writer = signature },
             };
             await open.Snapshots.WriteAsync(file, cancellation);
             await state.Catalogs.SkipToAsync(pair, last.Number, cancellation);

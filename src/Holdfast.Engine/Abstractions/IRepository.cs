@@ -19,6 +19,12 @@ public interface IRepository
     /// <summary>The lock of another process that was met last; null if none was.</summary>
     ForeignLock? ForeignLock { get; }
 
+    /// <summary>What new snapshots record of their writer; null for nothing.</summary>
+    WriterRecord? Writer { get; set; }
+
+    /// <summary>Who last wrote a snapshot under the name of this machine; null if none says so.</summary>
+    ValueTask<WriterRecord?> FindWriterAsync(CancellationToken cancellation);
+
     /// <summary>The other machine that last wrote a snapshot of a job with some name.</summary>
     /// <returns>Its name and the files of its last snapshot; null for none.</returns>
     ValueTask<(string Host, long Files)?> FindPredecessorAsync(

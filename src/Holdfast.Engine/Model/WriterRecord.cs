@@ -36,7 +36,7 @@ public sealed record WriterRecord
     /// <summary>The run before it, as long as what that one did may be in no catalog; otherwise null.</summary>
     public WriterRecord? Lost { get; init; }
 
-    /// <summary>For a part of a job, the number of the lease with which it was written; 0 for others.</summary>
+    /// <summary>For a part of a job, the number of the lease with which it was written. In a repository, it grows with each new writer. Otherwise 0.</summary>
     public long Number { get; init; }
 
     /// <summary>The cluster whose nodes share the job; empty for none.</summary>

@@ -39,6 +39,10 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <summary>Reads the record of the last writer; null when it is missing or cannot be parsed.</summary>
     public static ValueTask<(bool IsThere, WriterRecord? Record)> ReadAsync(IStore store, CancellationToken cancellation) => ReadAsync(store, FileName, cancellation);
 
+    /// <summary>The same, also for a repository, where each machine name has its own writer.</summary>
+    public static async ValueTask<(bool IsThere, WriterRecord? Record)> FindAsync(IStore store, CancellationToken cancellation) =>
+        store.GetCapability<IRepository>() is { } repository && await repository.FindWriterAsync(cancellation) is { } last ? (true, last) : await ReadAsync(store, cancellation);
+
     /// <summary>Who changed a part of a store last; null for nobody.</summary>
     /// <param name="store">The store.</param>
     /// <param name="job">Name of the part.</param>
@@ -92,6 +96,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <returns>Why it must not; null when it may.</returns>
     public async ValueTask<Refusal?> CheckAsync(CancellationToken cancellation)
     {
+        if (request.Installation is not null && request.Destination.GetCapability<IRepository>() is { } repository) return await CheckAsync(repository, cancellation);
         if (Files is null) return null;
         if (WriterGuard.CheckDivision(_store, request.Claim?.Division) is { } whole) return whole;
         if (request.Claim is { } claim) return await CheckPartAsync(claim, cancellation);
@@ -101,8 +106,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         _tops = await FindTopsAsync(cancellation);
         if (isThere && !isRebuilt && WriterGuard.Check(_store, last, known, request.Installation!, Source, _tops) is { } refusal) return refusal;
         _takesOver = known.TakesOver || known.IsResumed;
-        // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
-        if (last is not null && (known.Run || !known.TakesOver)) (_sources, _tops) = (last.Sources, [.. _tops.Union(last.Tops).Take(MaxSources)]);
+        Continue(last, known);
         Unknown = last?.Lost ?? (known.Run ? null : last);
         _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
         Outdated = known.IsOutdated ? last : null;
@@ -119,6 +123,25 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     {
         if (request.Claim is not { } claim || Files is null) return;
         if ((await ReadAsync(request.Destination, _file, cancellation)).Record is { } last && last.Number > claim.Number) throw TakenOver(last);
+    }
+
+    // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
+    private void Continue(WriterRecord? last, KnownWriter known)
+    {
+        if (last is not null && (known.Run || !known.TakesOver)) (_sources, _tops) = (last.Sources, [.. _tops.Union(last.Tops).Take(MaxSources)]);
+    }
+
+    // Only snapshots have a record, so that of this system may be of a run that the state no longer remembers.
+    private async ValueTask<Refusal?> CheckAsync(IRepository repository, CancellationToken cancellation)
+    {
+        var last = await repository.FindWriterAsync(cancellation);
+        var known = await state.Stores.FindWriterAsync(_store, last?.Run, cancellation) with { Store = false };
+        var isSameSystem = last?.Installation.Machine == request.Installation!.Machine && last.Installation.IsSameSystem(request.Installation);
+        _tops = await FindTopsAsync(cancellation);
+        if (last is not null && !isSameSystem && WriterGuard.Check(_store, last, known, request.Installation, Source, _tops) is { } refusal) return refusal;
+        Continue(last, known);
+        repository.Writer = Describe() with { Number = last is null ? 0 : last.Number + (isSameSystem ? 0 : 1) };
+        return null;
     }
 
     // Device numbers change when a file system is mounted again.
@@ -169,13 +192,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     private async ValueTask SignAsync(bool isFinal, CancellationToken cancellation)
     {
         if (_isSigned || Files is not { } files) return;
-        var record = new WriterRecord
+        var record = Describe() with
         {
-            Run = request.Run.Id,
-            Started = request.Run.Started,
-            Installation = request.Installation!,
-            Sources = [.. _sources.Where(source => source != Source).Prepend(Source).Take(MaxSources)],
-            Tops = _tops,
             IsSaving = isFinal && request.HasCatalog && !_store.MarkerIsNew,
             Lost = _lost,
             Number = request.Claim?.Number ?? 0,
@@ -185,4 +203,13 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         if (_takesOver) await state.Stores.TakeOverAsync(_store.Name, false, cancellation);
         _isSigned = isFinal;
     }
+
+    private WriterRecord Describe() => new()
+    {
+        Run = request.Run.Id,
+        Started = request.Run.Started,
+        Installation = request.Installation!,
+        Sources = [.. _sources.Where(source => source != Source).Prepend(Source).Take(MaxSources)],
+        Tops = _tops,
+    };
 }

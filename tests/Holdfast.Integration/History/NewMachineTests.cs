@@ -73,6 +73,70 @@ public sealed class NewMachineTests : IDisposable
         answer.Ended(code);
     }
 
+    [Fact]
+    public async Task A_machine_with_the_name_of_another_continues_its_snapshots_only_after_a_take_over()
+    {
+        Assert.SkipUnless(Posix.IsRoot && File.Exists("/etc/machine-id"), "needs root and a machine id");
+        Shell.Run(
+            """
+            cd "$1"; umask 077; echo a-password-of-more-than-32-characters > password
+            echo 'stores: { lab: { kind: local, path: lab }, copy: { kind: local, path: copy, format: restic, password: "file:password" } }' > "$2"
+            echo 'jobs: { backup: { kind: backup, from: lab, to: copy } }' >> "$2"
+            """,
+            _lab.Directory,
+            _lab.ConfigFile
+        );
+        _lab.Write("file", "saved");
+        (await _lab.RunAsync("run")).Ended(0);
+        _lab.Write("file", "of the other machine");
+
+        Assert.Contains("other-writer", await OtherAsync(6, "run"), StringComparison.Ordinal);
+        await OtherAsync(0, "stores", "take-over", "copy");
+        await OtherAsync(0, "run");
+        (await _lab.RunAsync("run")).Ended(6);
+
+        async Task<string> OtherAsync(int code, params string[] words)
+        {
+            var script = $"echo {new string('1', 32)} > id; mount --bind id /etc/machine-id; exec \"$@\"";
+            string[] call =
+            [
+                CliFixture.Executable,
+                .. words,
+                "--config",
+                _lab.ConfigFile,
+                "--state",
+                $"{_lab.Directory}/new",
+            ];
+            return (await _lab.StartAsync("unshare", ["-m", "sh", "-c", script, "-", .. call])).Ended(code).Output;
+        }
+    }
+
+    [Fact]
+    public async Task A_forced_restore_of_etc_names_the_users_and_disks_that_it_replaces()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, for a mount namespace");
+        File.Delete(_lab.ConfigFile);
+        const string Script = """
+            set -e
+            system() {
+                mkdir $1; cp /etc/nsswitch.conf /etc/ld.so.cache $1; mount --bind $1 /etc
+                printf "root:x:0:0::/:/bin/sh\n$1:x:1000:0::/:/bin/sh\n" > $1/passwd; echo "# of $1" > $1/fstab
+            }
+            system anna; echo notes > lab/notes; chown 1000 lab/notes
+            "$1" backup /etc lab copy --config "$2" --state "$PWD/old"
+            system installer; rm "$2"
+            "$1" restore --backup copy --in-place --force
+            """;
+
+        var answer = await _lab.StartAsync(
+            "unshare",
+            ["-m", "sh", "-c", Script, "-", CliFixture.Executable, _lab.ConfigFile]
+        );
+
+        Assert.Contains("installer (now anna)", answer.Ended(1).Output, StringComparison.Ordinal);
+        Assert.Contains("fstab: it names the disks", answer.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

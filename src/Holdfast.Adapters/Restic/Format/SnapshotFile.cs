@@ -29,6 +29,9 @@ internal sealed record OwnFields(CatalogHeader Header, string Kind, string Serie
     /// <summary>If the source is <c>/</c>, a tree that has just its node; otherwise empty.</summary>
     public byte[] Top { get; init; } = [];
 
+    /// <summary>Who wrote it; null if that is not recorded.</summary>
+    public WriterRecord? Writer { get; init; }
+
     /// <summary>The record of open questions; empty for none.</summary>
     public byte[] Questions { get; init; } = [];
 
@@ -211,6 +214,7 @@ internal sealed record SnapshotFile
                 : Consistency.Exact,
             LacksFiles = json.GetProperty("lacks_files").GetBoolean(),
             Top = json.GetProperty("top").GetBytesFromBase64(),
+            Writer = json.Find("writer") is { } writer ? WriterRecord.Read(writer.GetBytesFromBase64()) : null,
             Questions = json.GetProperty("questions").GetBytesFromBase64(),
             Gaps = json.GetProperty("gaps")
                 .EnumerateArray()
@@ -238,6 +242,8 @@ internal sealed record SnapshotFile
         json.WriteBoolean("lacks_files", own.LacksFiles);
         json.WriteBase64String("top", own.Top);
         json.WriteBase64String("questions", own.Questions);
+        if (own.Writer is { } writer)
+            json.WriteBase64String("writer", writer.Write());
         if (own.Header.Keep is { } keep)
         {
             json.WritePropertyName("keep");

@@ -92,6 +92,15 @@ internal static class RestoreInPlaceHandler
         var isLast = request.Snapshot is null || request.WantsLatest;
         var isAll = Series.IsRepository(first.Copy.Pair.DestinationUuid) && isLast;
         var jobs = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Prepend(first).Distinct().ToList();
+        var machines = jobs.DistinctBy(part => Series.HostOf(part.Copy.Pair.Job)).ToList();
+        if (isAll && machines.Count > 1 && Series.HostOf(first.Copy.Pair.Job).Length > 0)
+            throw new RestoreException(
+                "the backup has snapshots of several machines; choose one with "
+                    + string.Join(
+                        " or ",
+                        machines.Select(one => $"--at {one.Found!.Snapshot.Run} ({one.Copy.Pair.Job})")
+                    )
+            );
         var taken = jobs.FindAll(part =>
             SeriesChoice.AreOfOneSource(part.Copy, first.Copy)
             || (isAll && Series.HostOf(part.Copy.Pair.Job) == Series.HostOf(first.Copy.Pair.Job))

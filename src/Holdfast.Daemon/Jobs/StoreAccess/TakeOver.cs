@@ -22,7 +22,7 @@ internal sealed class TakeOver(IStateDb state, StoreOpening open, ILog log)
     public async Task<TakeOverRow> RunAsync(string name, bool isDry, CancellationToken cancellation)
     {
         await using var store = await open(name, false, cancellation);
-        var (isThere, last) = await StoreWriter.ReadAsync(store, cancellation);
+        var (isThere, last) = await StoreWriter.FindAsync(store, cancellation);
         if (!isThere) return new TakeOverRow { Store = name, TakesOver = false, Message = $"{name}: no run has changed it yet; there is nothing to take over" };
         var isOurs = (await state.Stores.FindWriterAsync(store.Facts, last?.Run, cancellation)).Run;
         if (!isOurs && !isDry)

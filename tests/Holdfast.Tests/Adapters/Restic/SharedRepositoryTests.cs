@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.Contracts;
 using Holdfast.Tests.Cli;
 
@@ -164,6 +165,28 @@ public sealed class SharedRepositoryTests : IDisposable
         var plan = await Stage.RunAsync(ExitCode.Refused, "purge", "data:name");
         var without = await Stage.RunAsync(null, "purge", "data:earlier");
         Assert.All([plan, without], told => Assert.Contains("snapshot-host: first", told, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_restore_in_place_does_not_guess_among_other_machines()
+    {
+        foreach (var host in new[] { "real", "rehearsal" })
+        {
+            Stage.Write("data/plan", host);
+            _repository.Configure("", $"snapshot-host: {host}");
+            await Stage.DayAsync();
+            _repository.LoseState();
+        }
+        File.Delete(_repository.Place("data/plan"));
+        string[] restore = ["restore", "--backup", "one", "--password-file", "password", "--in-place"];
+
+        var (code, told) = await Stage.TryAsync(restore);
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Empty(Stage.Tree("data"));
+        var run = Regex.Match(told, @"--at (\S+) \(backup@real").Groups[1].Value;
+        await Stage.RunAsync(ExitCode.Done, [.. restore, "--at", run]);
+        Assert.Equal("real", Stage.Read("data/plan"));
     }
 
     [Fact]
