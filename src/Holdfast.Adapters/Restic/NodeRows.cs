@@ -12,8 +12,11 @@ namespace Holdfast.Adapters.Restic;
 /// </summary>
 internal static class NodeRows
 {
-    // Three lines follow: further metadata as JSON, the hash of a file with several blobs, and headers.
+    // Three lines follow: further metadata as JSON; the hash of a file with several blobs, and its flaws; and headers.
     private const string Mark = "holdfast 1\n";
+    private const string Malformed = "malformed";
+    private const string Torn = "torn";
+    private const string Unfinished = "unfinished";
 
     /// <summary>A directory of which only the name is known.</summary>
     public static Node Directory(ReadOnlySpan<byte> name) =>
@@ -66,7 +69,7 @@ internal static class NodeRows
     {
         if (KindOf(node) is not var (kind, target))
             return null;
-        var (extra, hash, headers) = kind == EntryKind.Symlink ? (null, null, "") : ReadFurther(node.Target);
+        var (extra, hash, flaws, headers) = kind == EntryKind.Symlink ? (null, null, [], "") : ReadFurther(node.Target);
         var flags = extra?.Xattrs.Flags ?? FileFlags.None;
         var attributes =
             node.Attributes.Count == 0 && flags == FileFlags.None
@@ -81,7 +84,7 @@ internal static class NodeRows
             (int)node.Uid,
             (int)node.Gid
         );
-        return new BaselineEntry
+        var row = new BaselineEntry
         {
             Path = path,
             Kind = kind,
@@ -91,11 +94,17 @@ internal static class NodeRows
             Headers = headers,
             XattrDigest = attributes.Digest(),
             Extra = extra,
-            Uncopied = attributes.Uncopied | UncopiedAttributes.AclChecked | UncopiedAttributes.ExtraChecked,
+            Uncopied =
+                attributes.Uncopied
+                | UncopiedAttributes.AclChecked
+                | UncopiedAttributes.ExtraChecked
+                | (flaws.Contains(Malformed) ? UncopiedAttributes.Malformed : 0)
+                | (flaws.Contains(Torn) ? UncopiedAttributes.Torn : 0),
             Source = source,
             Destination = source with { Inode = key.Inode, Ctime = key.Ctime },
             Links = node.IsDirectory ? 1 : (int)Math.Clamp(node.Links, 1, int.MaxValue),
         };
+        return flaws.Contains(Unfinished) ? row.Unfinished() : row;
     }
 
     /// <summary>The metadata of a node; null for what cannot be restored.</summary>
@@ -150,27 +159,40 @@ internal static class NodeRows
     {
         var extra = row.Extra is { } all ? all with { Xattrs = Xattrs.Of([], flags: all.Xattrs.Flags) } : null;
         extra = extra is { Xattrs.IsEmpty: true, Allocated: null, Names: null, Selection: null } ? null : extra;
-        var hash = blobs > 1 ? row.Hash : null;
-        return extra is null && hash is null && row.Headers.Length == 0
+        var content = string.Join(' ', FlawsOf(row).Prepend($"{(blobs > 1 ? row.Hash : null)}"));
+        return extra is null && content.Length == 0 && row.Headers.Length == 0
             ? []
             : Encoding.UTF8.GetBytes(
-                $"{Mark}{Encoding.UTF8.GetString(ExtraJson.Encode(extra).Span)}\n{hash}\n{row.Headers}"
+                $"{Mark}{Encoding.UTF8.GetString(ExtraJson.Encode(extra).Span)}\n{content}\n{row.Headers}"
             );
     }
 
-    private static (ExtraMetadata? Extra, ContentHash? Hash, string Headers) ReadFurther(byte[] target)
+    // A restore must name these on any machine.
+    private static IEnumerable<string> FlawsOf(BaselineEntry row)
+    {
+        if (row.IsMalformed)
+            yield return Malformed;
+        if (row.IsTorn)
+            yield return Torn;
+        if (row is { Kind: EntryKind.File, IsUnfinished: true })
+            yield return Unfinished;
+    }
+
+    private static (ExtraMetadata? Extra, ContentHash? Hash, string[] Flaws, string Headers) ReadFurther(byte[] target)
     {
         var text = Encoding.UTF8.GetString(target);
         if (
             !text.StartsWith(Mark, StringComparison.Ordinal)
-            || text.Split('\n', 4) is not [_, var json, var hash, var headers]
+            || text.Split('\n', 4) is not [_, var json, var content, var headers]
         )
-            return (null, null, "");
+            return (null, null, [], "");
+        var words = content.Split(' ');
         try
         {
             return (
                 ExtraJson.Decode(Encoding.UTF8.GetBytes(json)),
-                hash.Length > 0 ? ContentHash.Parse(hash) : null,
+                words[0].Length > 0 ? ContentHash.Parse(words[0]) : null,
+                words[1..],
                 headers
             );
         }

@@ -17,6 +17,25 @@ public sealed class RepositoryHistoryTests : IDisposable
     public void Dispose() => _repository.Dispose();
 
     [Fact]
+    public async Task A_new_machine_is_told_of_a_dump_that_was_saved_while_it_was_written()
+    {
+        Stage.Write("data/other", "1");
+        await using var dump = File.Create(_repository.Place("data/db.sql"));
+        RandomAccess.Write(dump.SafeFileHandle, new byte[100_000], 0);
+        await _repository.RunAsync("run");
+        string[] restore = ["restore", "--backup", "one", "--password-file", "password", "--to"];
+
+        var told = await Stage.RunAsync(ExitCode.Failed, [.. restore, "./back"]);
+
+        Assert.Contains("db.sql: it was still being written", told, StringComparison.Ordinal);
+        await dump.DisposeAsync();
+        _repository.LoseState();
+        await _repository.RunAsync("run");
+        await _repository.RunAsync([.. restore, "./whole"]);
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
     public async Task A_name_that_changes_its_kind_twice_among_many_files_is_restored_without_the_state()
     {
         using var lab = new RepositoryFixture();
