@@ -40,6 +40,21 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             cancellation
         );
 
+    public ValueTask<long> CountOverwrittenAsync(
+        SyncPair pair,
+        DateTimeOffset since,
+        DateTimeOffset resting,
+        Predicate<long> matters,
+        CancellationToken cancellation
+    ) =>
+        reader.RunAsync(
+            connection =>
+                matters(SnapshotRows.ChangedSince(connection, pair.Id, since))
+                    ? SnapshotRows.OverwrittenSince(connection, pair, since, resting)
+                    : 0,
+            cancellation
+        );
+
     public ValueTask<IReadOnlyList<Snapshot>> ListAsync(
         SyncPair pair,
         long before,

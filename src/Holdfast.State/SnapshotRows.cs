@@ -1,3 +1,4 @@
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
@@ -70,6 +71,43 @@ internal static class SnapshotRows
             .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
             .First();
         return lost < 0 ? null : lost;
+    }
+
+    /// <summary>The changes of files in the snapshots since a moment.</summary>
+    public static long ChangedSince(Connection connection, long leg, DateTimeOffset since) =>
+        connection
+            .Prepare("SELECT coalesce(sum(changed), 0) FROM snapshots WHERE leg = ?1 AND time_ns >= ?2")
+            .Bind(1, leg)
+            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .First();
+
+    /// <summary>See <see cref="ISnapshots.CountOverwrittenAsync"/>.</summary>
+    public static long OverwrittenSince(
+        Connection connection,
+        SyncPair pair,
+        DateTimeOffset since,
+        DateTimeOffset resting
+    )
+    {
+        // The sum keeps SQLite from looking for the minimum among all snapshots.
+        const string First =
+            "SELECT min(s.number + 0) FROM snapshots s JOIN runs r ON r.id = s.run WHERE s.leg = ?1 AND NOT r.was_full AND s.time_ns >=";
+        const string Approved =
+            "SELECT coalesce(max(ended), '') FROM runs WHERE job = ?4 AND destination_uuid = ?5 AND approved_digest IS NOT NULL";
+        const string Present =
+            "SELECT coalesce((SELECT hash FROM baseline_updates u WHERE u.leg = b.leg AND u.key = b.key), b.hash) "
+            + "FROM baseline b WHERE b.leg = ?1 AND b.key = states.key AND b.gone_unix = 0";
+        return connection
+            .Prepare(
+                "SELECT count(DISTINCT key) FROM states INDEXED BY states_until WHERE leg = ?1 "
+                    + $"AND until >= ({First} ?2 AND r.started > ({Approved})) AND since < ({First} ?3) AND hash <> ({Present})"
+            )
+            .Bind(1, pair.Id)
+            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .Bind(3, (resting - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .Bind(4, pair.Job)
+            .Bind(5, pair.DestinationUuid)
+            .First();
     }
 
     /// <summary>Deletes all snapshots and ended states of a leg.</summary>

@@ -18,7 +18,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 {
     private const int Chunk = 500;
     private const int MaxFindings = 10_000;
-    private readonly List<(long Began, RetentionReason Reason)> _questions = [];
+    private readonly List<(RunRecord Run, RetentionReason Reason)> _questions = [];
 
     // What was in place until then may belong to a snapshot whose pin was lost with a damaged catalog,
     // or was kept under rules that the configuration no longer has.
@@ -65,7 +65,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 .ToList();
             // Other jobs hold back what they ask about, and the answer may need the room of their trash.
             var reason = writer.KindInfo.KeepsVersions ? RetentionReason.Question : RetentionReason.Kept;
-            deleter._questions.AddRange(asked.Select(run => (run.Started.ToUnixTimeSeconds(), reason)));
+            deleter._questions.AddRange(asked.Select(run => (run, reason)));
             if (
                 writer == jobs[0]
                 && !deleter.IsUnconfirmed
@@ -157,7 +157,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                     : IsUnconfirmed ? RetentionReason.Unconfirmed
                     : RetentionReason.None;
                 yield return _questions
-                    .Where(asked => span.From < asked.Began && span.Until >= asked.Began)
+                    .Where(asked => Questions.Holds(asked.Run, span))
                     .Aggregate(one.With(held), (all, asked) => all.With(asked.Reason));
             }
         }
@@ -165,9 +165,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 
     /// <summary>Whether something holds a snapshot of a repository, which was the newest for some time.</summary>
     public bool IsHeld(Snapshot snapshot, VersionSpan span) =>
-        snapshot.IsPinned
-        || span.From <= _heldUntil
-        || _questions.Exists(asked => span.From <= asked.Began && span.Until >= asked.Began);
+        snapshot.IsPinned || span.From <= _heldUntil || _questions.Exists(asked => Questions.Holds(asked.Run, span));
 
     /// <summary>Deletes snapshots of a repository, unless something holds them.</summary>
     public async Task ForgetAsync(

@@ -106,6 +106,23 @@ public interface ISnapshots
     /// <summary>The time until which snapshots may have lost a pin with a damaged catalog; null if none has.</summary>
     ValueTask<DateTimeOffset?> FindUnknownPinsAsync(SyncPair pair, CancellationToken cancellation);
 
+    /// <summary>
+    /// The files that had been at rest, and got another content in a series of runs over single names since a moment, or
+    /// since the last approval.
+    /// </summary>
+    /// <param name="pair">The pair.</param>
+    /// <param name="since">The moment.</param>
+    /// <param name="resting">What such runs have changed since this earlier moment was not at rest.</param>
+    /// <param name="matters">Whether a number is large enough to be determined; otherwise 0 is returned.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    ValueTask<long> CountOverwrittenAsync(
+        SyncPair pair,
+        DateTimeOffset since,
+        DateTimeOffset resting,
+        Predicate<long> matters,
+        CancellationToken cancellation
+    );
+
     /// <summary>Records that no pin is missing.</summary>
     ValueTask ConfirmPinsAsync(SyncPair pair, CancellationToken cancellation);
 

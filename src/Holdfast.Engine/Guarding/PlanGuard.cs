@@ -143,11 +143,12 @@ public static class PlanGuard
     /// <param name="replaced">Files whose content was replaced by another.</param>
     /// <param name="entries">Entries of the job in the destination.</param>
     /// <param name="rules">The limits.</param>
+    /// <param name="did">How the message begins.</param>
     /// <returns>Why somebody must confirm it; null when nobody has to.</returns>
-    public static Refusal? CheckReplaced(long replaced, long entries, GuardRules rules)
+    public static Refusal? CheckReplaced(long replaced, long entries, GuardRules rules, string did = "overwrote")
     {
         ArgumentNullException.ThrowIfNull(rules);
-        return Exceeds(rules.MaxOverwrite, replaced, entries) ? new Refusal(RunReasons.MaxOverwrite, Message("overwrite", replaced, entries, rules.MaxOverwrite, "overwrote"), true) : null;
+        return Exceeds(rules.MaxOverwrite, replaced, entries) ? new Refusal(RunReasons.MaxOverwrite, Message("overwrite", replaced, entries, rules.MaxOverwrite, did), true) : null;
     }
 
     /// <summary>Judges what vanished from the source of a backup that removes such files after some time.</summary>

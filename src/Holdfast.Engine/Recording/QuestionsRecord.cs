@@ -31,6 +31,8 @@ public static class QuestionsRecord
                     json.WriteNumber("reasons", (int)run.Reasons);
                     json.WriteString("digest", run.PlanDigest);
                     json.WriteString("message", run.Message);
+                    if (!run.WasFull)
+                        json.WriteBoolean("watched", true);
                     json.WriteEndObject();
                 }
                 json.WriteEndArray();
@@ -62,6 +64,7 @@ public static class QuestionsRecord
                 State = RunState.Refused,
                 Started = started,
                 Ended = started,
+                WasFull = !one.TryGetProperty("watched", out _),
                 Reasons = (RunReasons)one.GetProperty("reasons").GetInt32(),
                 PlanDigest = Text(one, "digest"),
                 Message = one.GetProperty("message").GetString(),

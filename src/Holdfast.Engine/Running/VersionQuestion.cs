@@ -28,6 +28,8 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         if (open is not null && request.Scope.IsAll && await AreFilesBackAsync(pair, facts, cancellation)) open = null;
         var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
         var overwritten = PlanGuard.CheckReplaced(replaced, facts.DestinationEntries, request.Guards);
+        if (overwritten is null && replaced > 0 && !request.Scope.IsAll && !asked.HasFlag(RunReasons.MaxOverwrite))
+            overwritten = await CheckLastHourAsync(pair, facts, cancellation);
         var vanished = request.ExpiresDeleted ? PlanGuard.CheckVanished(facts, request.Guards) : null;
         if (overwritten is null && vanished is null)
             return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
@@ -37,6 +39,15 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
             open?.Message);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
+    }
+
+    // A watching job sees a mass change in parts. Files that change all the time are no part of it.
+    private async Task<Refusal?> CheckLastHourAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
+    {
+        var since = request.Run.Started - RunPlan.Together;
+        return Check(await state.Snapshots.CountOverwrittenAsync(pair, since, since - RunPlan.Together, count => Check(count) is not null, cancellation));
+
+        Refusal? Check(long count) => PlanGuard.CheckReplaced(count, facts.DestinationEntries, request.Guards, "within the last hour, overwrote");
     }
 
     // Whether all open questions are about lost files, and too few of them are still lost to ask about.

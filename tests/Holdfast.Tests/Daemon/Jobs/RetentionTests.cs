@@ -28,7 +28,7 @@ public sealed class RetentionTests : IAsyncDisposable
         Assert.Equal(RunState.Refused, asked.State);
         foreach (var content in new[] { "encrypted again", "encrypted once more" }) await SaveAsync(content);
 
-        Assert.Equal(["good, and before the change".Length, "encrypted again".Length], await KeptAsync());
+        Assert.Equal(["good, and before the change".Length, "encrypted".Length, "encrypted again".Length], await KeptAsync());
 
         var approved = asked with { State = RunState.Succeeded };
         await _lab.State.Runs.UpdateAsync(approved, DaemonFixture.None);
@@ -36,10 +36,37 @@ public sealed class RetentionTests : IAsyncDisposable
         Assert.Equal(["encrypted again".Length], await KeptAsync());
     }
 
+    [Fact]
+    [Trait("row", "N2")]
+    public async Task Overwrites_that_a_watching_job_sees_one_by_one_add_up_and_keep_their_versions()
+    {
+        _job = _job with { Keep = new KeepRules { Daily = 1 } };
+        string[] names = ["a", "b", "c", "d"];
+        foreach (var name in names) await _lab.WriteAsync(_lab.Source, name, "good");
+        await SaveAsync(null);
+        var states = new List<RunState>();
+
+        foreach (var name in names[..3]) states.Add((await SaveAsync("scrambled", name)).State);
+
+        Assert.Equal([RunState.Succeeded, RunState.Succeeded, RunState.Refused], states);
+        _lab.Time.Advance(TimeSpan.FromDays(3));
+        Assert.Equal([4, 4, 4], await KeptAsync());
+    }
+
+    [Fact]
+    [Trait("row", "N2")]
+    public async Task Files_that_change_all_the_time_are_no_mass_change()
+    {
+        await SaveAsync("first");
+
+        for (var round = 0; round < 12; round++)
+            foreach (var name in new[] { "a", "b", "c" }) Assert.Equal(RunState.Succeeded, (await SaveAsync(new string('x', round + 1), name)).State);
+    }
+
     [Theory]
     [Trait("row", "N2")]
     [InlineData(false, "third encrypted")]
-    [InlineData(true, "third")]
+    [InlineData(true, "third encrypted")]
     public async Task Kept_versions_make_room_on_request_but_not_those_from_before_a_doubtful_change(bool isAsked, string kept)
     {
         foreach (var content in new[] { "first", "second", "third", "encrypted", "encrypted again" }) await SaveAsync(content);
@@ -161,20 +188,21 @@ public sealed class RetentionTests : IAsyncDisposable
     }
 
     // One file of one is a mass change here from the third state on.
-    private async Task<RunRecord> SaveAsync(string? content)
+    private async Task<RunRecord> SaveAsync(string? content, string? watched = null)
     {
-        if (content is not null) await _lab.WriteAsync(_lab.Source, "f", content);
+        if (content is not null) await _lab.WriteAsync(_lab.Source, watched ?? "f", content);
         _lab.Time.Advance(TimeSpan.FromMinutes(5));
         var questions = await Questions.OpenAsync(_lab.State, "backup", "legacy", DaemonFixture.None);
         var question = questions.Count > 0 ? questions[0] : null;
         return await new SyncEngine(_lab.State, _lab.Time).RunAsync(new RunRequest
         {
-            Run = new RunRecord { Id = _lab.NextId(), Job = "backup", Kind = "backup", Source = "lab", Destination = "legacy", Started = _lab.Time.GetUtcNow() },
+            Run = new RunRecord { Id = _lab.NextId(), Job = "backup", Kind = "backup", Source = "lab", Destination = "legacy", Started = _lab.Time.GetUtcNow(), WasFull = watched is null },
+            Scope = watched is null ? Scope.All : Scope.Of([new ScopeItem(TreePath.From(watched), false)]).WithParents(),
             Source = _lab.Source,
             Destination = _lab.Destination,
             Before = await StoresBefore.ReadAsync(_lab.State.Stores, DaemonFixture.None),
             Planner = new MirrorPlanner(new MirrorRules { IsBackup = true }, Fidelity.Common(_lab.Source.Facts.Fidelity, _lab.Destination.Facts.Fidelity)),
-            Guards = new GuardRules { MaxOverwrite = new MassLimit(null, content == "encrypted" ? 0 : 10) },
+            Guards = new GuardRules { MaxOverwrite = new MassLimit(null, content == "encrypted" ? 0 : watched is null ? 10 : 2) },
             Pairs = true,
             KeepsVersions = true,
             Question = question,
