@@ -27,8 +27,15 @@ public static class Ownership
     /// <exception cref="SystemCallException">It could not be made.</exception>
     public static void MakeDirectory(string path, int uid, int gid, int mode, ReadOnlySpan<byte> list = default)
     {
+        SystemCallException.Check(new RestartingCalls(LinuxSystemCalls.Instance).MkdirAt(At.WorkingDirectory, Encoding.UTF8.GetBytes(path), Modes.O700), "mkdirat", TreePath.Root);
+        SetDirectory(path, uid, gid, mode, list);
+    }
+
+    /// <summary>Gives a directory what <see cref="MakeDirectory"/> gives a new one.</summary>
+    /// <exception cref="SystemCallException">It could not be changed, or is a link.</exception>
+    public static void SetDirectory(string path, int uid, int gid, int mode, ReadOnlySpan<byte> list)
+    {
         var (calls, name) = (new RestartingCalls(LinuxSystemCalls.Instance), Encoding.UTF8.GetBytes(path));
-        SystemCallException.Check(calls.MkdirAt(At.WorkingDirectory, name, Modes.O700), "mkdirat", TreePath.Root);
         using var made = new Descriptor(calls, SystemCallException.Check(calls.OpenAt2(At.WorkingDirectory, name, new OpenHow { Flags = OpenFlags.Directory | OpenFlags.NoFollow | OpenFlags.CloseOnExec }), "openat2", TreePath.Root));
         SystemCallException.Check(calls.FChownAt(made.Number, [], uid, gid, At.EmptyPath), "fchownat", TreePath.Root);
         SystemCallException.Check(calls.FChmod(made.Number, mode), "fchmod", TreePath.Root);

@@ -38,19 +38,28 @@ internal sealed class OuterDirectories(RecordedNames recorded)
         select (one.Key, directory);
 
     /// <summary>Creates the missing directories above a source, with the owners, modes and ACLs that they had.</summary>
+    /// <param name="source">The source.</param>
+    /// <param name="keepsNumbers">Whether owners keep their numbers.</param>
+    /// <param name="isEmpty">Whether it is an empty directory. Those that were only made for it then count as missing.</param>
     /// <exception cref="IOException">One cannot be created.</exception>
-    public void Create(string source, bool keepsNumbers)
+    public void Create(string source, bool keepsNumbers, bool isEmpty = false)
     {
-        if (Path.GetDirectoryName(source) is not { } directory || Directory.Exists(directory))
+        if (Path.GetDirectoryName(source) is not { } directory)
             return;
-        Create(directory, keepsNumbers);
+        var exists = Directory.Exists(directory);
+        if (exists && !(isEmpty && IsMadeForSources(directory)))
+            return;
+        Create(directory, keepsNumbers, isEmpty);
         var access = recorded.Top?.Above.GetValueOrDefault(directory) ?? new FilePermissions(0, 0, Modes.O755);
         var (uid, gid) = Environment.IsPrivilegedProcess
             ? (Here(false, access.Owner), Here(true, access.Group))
             : (-1, -1);
         // A list applies only with the group of the original.
         var list = gid != -1 && access.AccessList.Count > 0 ? OwnerMap.Apply(Acl.Encode(access.AccessList), Here) : [];
-        Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700, list);
+        if (exists)
+            Ownership.SetDirectory(directory, uid, gid, access.Mode | Modes.O700, list);
+        else
+            Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700, list);
 
         int Here(bool isGroup, int id)
         {
@@ -66,4 +75,19 @@ internal sealed class OuterDirectories(RecordedNames recorded)
                 .Number;
         }
     }
+
+    // As 'mkdir -p' leaves it for the mount point of a new disk.
+    private bool IsMadeForSources(string directory) =>
+        recorded.Top?.Above.ContainsKey(directory) == true
+        && new DirectoryInfo(directory).LinkTarget is null
+        && PermissionReader.Read(directory, most: 1, levels: 0)[0].Permissions
+            is { Mode: Modes.O755, AccessList: [] } present
+        && present.Owner == Ownership.CurrentUser
+        && Directory
+            .EnumerateFileSystemEntries(directory)
+            .All(entry =>
+                recorded
+                    .Places.Values.Append(recorded.Location)
+                    .Any(place => $"{place}/".StartsWith($"{entry}/", StringComparison.Ordinal))
+            );
 }

@@ -44,6 +44,26 @@ public sealed class OuterDirectoryTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task One_that_was_made_only_for_a_mount_point_gets_its_owner_and_mode(bool isAlone)
+    {
+        await _stage.DayAsync();
+        var home = Access("home");
+        Directory.Delete(_stage.Place("home"), recursive: true);
+        Directory.CreateDirectory(_stage.Place("home/letters"));
+        File.SetUnixFileMode(_stage.Place("home"), (UnixFileMode)Modes.O755);
+        if (!isAlone)
+            _stage.Write("home/other", "of somebody else");
+        var made = Access("home");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place");
+
+        Assert.Equal(isAlone ? home : made, Access("home"));
+        Assert.Equal(isAlone, Access("home/letters").Mode == Modes.O755);
+    }
+
+    [Theory]
     [InlineData("--backup", "one", "tax", "--in-place")]
     [InlineData("data:tax", "--at", "last", "-v")]
     public async Task A_lost_source_is_created_as_it_was_for_one_of_its_files(params string[] words)

@@ -151,7 +151,7 @@ internal static class RestoreInPlaceHandler
             && Directory.EnumerateFileSystemEntries(place).All(entry => Path.GetFileName(entry) == "lost+found");
         await call.Sink.OutputAsync($"{saved.Name}: {place}", cancellation);
         if (!call.Has("dry-run"))
-            new OuterDirectories(saved.Recorded).Create(place, request.NumericOwners);
+            new OuterDirectories(saved.Recorded).Create(place, request.NumericOwners, isNew && request.IsWhole);
         request = request with { KeepsPath = true, IsNewPlace = isNew && request.IsWhole };
         return await CopyChoice.ElsewhereAsync(call, request, place, cancellation);
     }
