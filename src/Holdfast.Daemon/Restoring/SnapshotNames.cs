@@ -27,6 +27,12 @@ internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
     public Moment Moment =>
         new(Snapshot.Time, new SnapshotId(Copy.Pair.Job, Copy.Pair.DestinationUuid, Snapshot.Number));
 
+    /// <summary>Whether another one is of the same job and moment, and has the same totals.</summary>
+    public bool IsAlike(StoredSnapshot other) =>
+        (Copy.Pair.Job, Snapshot.Files, Snapshot.Bytes)
+            == (other.Copy.Pair.Job, other.Snapshot.Files, other.Snapshot.Bytes)
+        && (Snapshot.Time - other.Snapshot.Time).Duration() < TimeSpan.FromSeconds(1);
+
     // Without a limit of its own: the default one, or most files of a source that is too small for that.
     private bool IsMass(long files, MassLimit own, MassLimit usual)
     {
@@ -48,6 +54,9 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
 
     /// <summary>Further sources whose snapshots have the wanted path.</summary>
     public IEnumerable<string> Others { get; init; } = [];
+
+    /// <summary>Whether a number may stand for any of the snapshots that a job made of one state for several stores.</summary>
+    public bool TakesAnyCopy { get; init; } = true;
 
     /// <summary>Whether a text is a number, the id of a run, one that restic shows or <see cref="Last"/>, and so no time.</summary>
     public static bool IsName(string text) => Name().IsMatch(text);
@@ -106,6 +115,9 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         return found switch
         {
             [var only] => only,
+            [var first, ..] when TakesAnyCopy && found.TrueForAll(first.IsAlike) => found.MinBy(one =>
+                (one.IsDamaged, !one.Snapshot.IsComplete)
+            )!,
             [] => throw new RestoreException($"{store} has no snapshot {name}; 'holdfast snapshots' lists them"),
             _ => throw new RestoreException(
                 $"{store} has several snapshots with the number {name}; give the run instead of the number: {ids}. A restore also takes --from STORE, and other commands STORE:PATH"

@@ -617,9 +617,25 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_number_that_two_destinations_have_is_refused_with_the_runs_to_choose_from()
+    public async Task A_number_that_is_one_moment_in_two_destinations_is_restored_but_not_pinned_in_one_alone()
     {
         _stage.Write("data/a", "1");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:a", "--at", "1", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Usage, "pin", "data", "1");
+
+        Assert.Equal("1", _stage.Read("back/a"));
+    }
+
+    [Fact]
+    public async Task A_number_that_two_destinations_have_is_refused_with_the_runs_to_choose_from()
+    {
+        var both = _stage.Read("holdfast.yaml");
+        _stage.Write("data/a", "1");
+        _stage.Write("holdfast.yaml", both.Replace("[one, two]", "[one]"));
+        await _stage.DayAsync();
+        _stage.Write("holdfast.yaml", both);
         await _stage.DayAsync();
 
         var output = await _stage.RunAsync(ExitCode.Usage, "restore", "data:a", "--at", "1", "--to", "./back");

@@ -55,6 +55,7 @@ internal static class RecordHandler
         var names = new SnapshotNames(catalogs?.State ?? services.State, store)
         {
             Others = services.Names.Around(new StorePath(store, TreePath.Root)).Select(one => one.Store),
+            TakesAnyCopy = false,
         };
         var isAnswer = name is Doubtful or Inherited && !isPinned;
         var absent = await services.AbsentDisksAsync(store, cancellation);
