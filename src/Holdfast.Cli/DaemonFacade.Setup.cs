@@ -63,13 +63,13 @@ internal sealed partial class DaemonFacade
             // Only the last directory is made, and only at first: a missing one may be a disk that is not mounted.
             if (change is { IsNewJob: true, Destination: { Path: { } path, Removable: false } })
                 Make(path, Directory700);
-            if (change.Secrets.Files.Count > 0)
+            if (change.HasSecrets)
             {
                 Make(StateDirectory, Directory700);
                 Make(change.Secrets.Directory, Directory700);
                 change.Secrets.Write();
             }
-            if (change.IsNewJob)
+            if (change.IsNewJob || change.HasSecrets)
                 await TestAsync(change, cancellation);
             var settings = new SettingsFile(Sources(change.Config.File, null));
             isSaved = settings.Save(change.After, SettingsFile.Digest(change.Before), isForDaemon: true);
@@ -81,7 +81,13 @@ internal sealed partial class DaemonFacade
         finally
         {
             // Saving can also fail after the file has its new content, which needs the secrets.
-            if (!isSaved && new SettingsFile(Sources(change.Config.File, null)).Read() != change.After)
+            if (
+                !isSaved
+                && (
+                    change.After == change.Before
+                    || new SettingsFile(Sources(change.Config.File, null)).Read() != change.After
+                )
+            )
             {
                 change.Secrets.Remove();
                 foreach (var directory in made.Where(one => !Directory.EnumerateFileSystemEntries(one).Any()))

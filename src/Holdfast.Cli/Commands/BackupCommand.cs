@@ -60,7 +60,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
         var (daemon, screen, isDryRun) = (globals.Daemon(parse), globals.Screen(parse), parse.GetValue(_dryRun));
         var request = Read(parse, daemon);
         var change = await daemon.PlanBackupAsync(request, cancellation);
-        var isChanged = change.After != change.Before;
+        var isChanged = change.After != change.Before || change.HasSecrets;
         if (isChanged && !isDryRun)
             await daemon.SaveAsync(change, cancellation);
         Show(screen, change, isDryRun);

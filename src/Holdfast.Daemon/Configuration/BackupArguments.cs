@@ -46,6 +46,9 @@ internal sealed record BackupChange(
     /// <summary>The secret files that the new text names.</summary>
     public required NewSecrets Secrets { get; init; }
 
+    /// <summary>Whether there are such files to write, which an unchanged text may have lost.</summary>
+    public bool HasSecrets => Secrets.Files.Count > 0;
+
     /// <summary>The recovery sheet of a new key; null if none was made.</summary>
     public RecoverySheet? Sheet { get; init; }
 }

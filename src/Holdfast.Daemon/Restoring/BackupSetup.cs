@@ -28,6 +28,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             _present.Stores.FirstOrDefault(store => store.Name == request.Destination)
             ?? _present.Stores.FirstOrDefault(store => IsSamePlace(store, given));
         var job = known is null ? null : FindJob(known, request);
+        foreach (var (field, value) in known?.S3 is null ? [] : AccountOfShell().Where(one => one.Name != "profile"))
+            TryAddLost(field == "access-key" ? known!.S3!.AccessKey : known!.S3!.SecretKey, () => value + "\n");
         var from = job?.Sources.ToList() ?? [];
         var earlier = job is null ? FindEarlier(request) : null;
         // The names of sources are those of directories in the backup, so they stay with their folders.
@@ -151,7 +153,10 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 $"the store '{store.Name}' is {(isProtected ? "" : "not ")}encrypted, which cannot be changed; choose a new destination"
             );
         var keys = store.Encrypt?.Keys ?? [];
-        if (request.KeyFiles.FirstOrDefault(file => !keys.Contains(new Secret(SecretPlace.File, file))) is { } key)
+        if (
+            request.KeyFiles.FirstOrDefault(file => !keys.Contains(new Secret(SecretPlace.File, file))) is { } key
+            && !(keys is [var only] && request.KeyFiles.Count == 1 && TryAddLost(only, () => File.ReadAllText(key)))
+        )
             throw new JobException(
                 keys is [{ Place: SecretPlace.File, Value: var file }, ..] && !File.Exists(file)
                     ? $"the key file of the store '{store.Name}' is missing: copy {key} to {file}, and leave out --key"
@@ -163,6 +168,19 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             : throw new JobException(
                 $"the job '{job.Name}' writes to the store '{store.Name}', and is no backup; choose another destination"
             );
+    }
+
+    // A restored configuration names files that were lost with the state directory.
+    private bool TryAddLost(Secret? secret, Func<string> read)
+    {
+        if (
+            secret is not { Place: SecretPlace.File, Value: var file }
+            || Path.GetDirectoryName(file) != _secrets.Directory
+            || Path.Exists(file)
+        )
+            return false;
+        _secrets.Add(Path.GetFileName(file), read());
+        return true;
     }
 
     // A folder inside a source needs no source of its own, unless the job may leave it out.

@@ -56,6 +56,19 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restored_configuration_gets_its_lost_key_back_but_no_other()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        await SucceedAsync("key", "create", At("other.key"));
+        File.Move(Directory.GetFiles(Secrets).Single(), At("sheet"));
+
+        Assert.NotEqual(0, (await RunAsync("backup", "photos", "../mnt/disk", "--key", At("other.key"))).ExitCode);
+        Assert.Empty(Directory.GetFiles(Secrets));
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("sheet"));
+        await SucceedAsync("run");
+    }
+
+    [Fact]
     public async Task A_backup_that_is_continued_keeps_its_keys_filters_and_rules()
     {
         const string Rules = "keep: { days: 90, monthly: 12 }, filters: [\"- *.tmp\"]";
