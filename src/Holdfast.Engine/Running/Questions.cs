@@ -19,10 +19,13 @@ public sealed record Question(RunRecord First, RunRecord Latest)
 /// </summary>
 public static class Questions
 {
+    /// <summary>How long the changes of a watching job add up. A mass change may take a while, and is then seen in parts.</summary>
+    public static readonly TimeSpan Together = TimeSpan.FromHours(1);
+
     /// <summary>Whether a version was in place when the change began that a run asks about. A watching job asks about the last hour.</summary>
     /// <remarks>Runs can share a second, and a clock can go back between them.</remarks>
     public static bool Holds(RunRecord asked, VersionSpan span) =>
-        span.Until >= (asked.WasFull ? asked.Started : asked.Started - RunPlan.Together).ToUnixTimeSeconds()
+        span.Until >= (asked.WasFull ? asked.Started : asked.Started - Together).ToUnixTimeSeconds()
         && (span.From <= asked.Started.ToUnixTimeSeconds() || span.From > span.Until);
 
     /// <summary>The open questions about a job's copy, the latest first.</summary>

@@ -17,9 +17,6 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
 
     // So many changes of permissions are stored together; each time costs a flush.
     private const int MaxUnstored = 4000;
-
-    // A mass deletion may take a while, and is then seen in parts.
-    internal static readonly TimeSpan Together = TimeSpan.FromHours(1);
     private readonly PlanSum _streamed = new();
     private (string Host, long Files)? _predecessor;
     private readonly StoredPlan _stored = new(state, request, pair);
@@ -175,7 +172,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files - packed.Removed,
-            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Together, cancellation) : 0,
+            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Questions.Together, cancellation) : 0,
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files - packed.Vanished,
             VanishedBytes = vanished.Bytes,

@@ -44,8 +44,8 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     // A watching job sees a mass change in parts. Files that change all the time are no part of it.
     private async Task<Refusal?> CheckLastHourAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
     {
-        var since = request.Run.Started - RunPlan.Together;
-        return Check(await state.Snapshots.CountOverwrittenAsync(pair, since, since - RunPlan.Together, count => Check(count) is not null, cancellation));
+        var since = request.Run.Started - Questions.Together;
+        return Check(await state.Snapshots.CountOverwrittenAsync(pair, since, since - Questions.Together, count => Check(count) is not null, cancellation));
 
         Refusal? Check(long count) => PlanGuard.CheckReplaced(count, facts.DestinationEntries, request.Guards, "within the last hour, overwrote");
     }
@@ -56,7 +56,7 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         var open = await Questions.OpenAsync(state, request.Run.Job, request.Run.Destination, cancellation);
         if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~(Results | RunReasons.NotRestored)) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
         var unrestored = open.Where(one => one.First.Reasons.HasFlag(RunReasons.NotRestored)).Select(one => one.First.Started.ToUnixTimeSeconds()).ToHashSet();
-        var since = (open.Min(one => one.First.Started) - RunPlan.Together).ToUnixTimeSeconds();
+        var since = (open.Min(one => one.First.Started) - Questions.Together).ToUnixTimeSeconds();
         var asked = open.Min(one => one.First.Started).ToUnixTimeSeconds();
         var (files, bytes, older, olderBytes, left) = (0L, 0L, 0L, 0L, 0L);
         await foreach (var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation))

@@ -32,6 +32,22 @@ public sealed class HeldVersionsTests : IDisposable
         Assert.Equal(truth, _stage.Tree("back"));
     }
 
+    [Fact]
+    public async Task The_last_version_stays_for_an_hour_without_a_question()
+    {
+        WriteAll("drawing");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        var truth = _stage.Tree("data");
+        _stage.Time.Advance(TimeSpan.FromHours(2));
+        WriteAll("scrambled");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1", "--to", "./back");
+        Assert.Equal(truth, _stage.Tree("back"));
+        _stage.Time.Advance(TimeSpan.FromHours(2));
+        Assert.Contains("retention deleted", await _stage.RunAsync(ExitCode.Done, "run"), StringComparison.Ordinal);
+    }
+
     private void WriteAll(string content)
     {
         for (var i = 0; i < 10; i++)
