@@ -73,8 +73,8 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             var parts = await PartsAsync(cancellation);
             foreach (var deleted in withDeleted && at == Moment.Latest ? await FindDeletedAsync(parts, cancellation) : [])
             {
-                var entries = ReadAsync(deleted, directory, false, after, cancellation)
-                    .Select(entry => entry with { DeletedAt = deleted.Found!.Snapshot.Time.ToUnixTimeSeconds() }).GetAsyncEnumerator(cancellation);
+                var entries = ReadAsync(deleted, directory, !Series.HasDeletedFiles(deleted.Copy.Pair.Job), after, cancellation)
+                    .Select(entry => entry.DeletedAt > 0 ? entry : entry with { DeletedAt = deleted.Found!.Snapshot.Time.ToUnixTimeSeconds() }).GetAsyncEnumerator(cancellation);
                 listings.Add((deleted.Copy, entries));
                 if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
             }
@@ -101,10 +101,12 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         }
     }
 
-    // In a repository they outlive the snapshots of their job.
+    // In a repository they outlive the snapshots of their job. Of disks that are used in turn, only one may have them.
     private async Task<IReadOnlyList<SavedPart>> FindDeletedAsync(IReadOnlyList<SavedPart> parts, CancellationToken cancellation)
     {
-        var series = (await CopiesAsync(state, store, cancellation)).Where(copy => parts.Any(part => SeriesChoice.HasDeletedFilesOf(copy, part.Copy)));
+        var series = (await CopiesAsync(state, store, cancellation)).Where(copy => parts.Any(part =>
+            SeriesChoice.HasDeletedFilesOf(copy, part.Copy)
+            || (copy.Pair.Id != part.Copy.Pair.Id && (copy.Pair.Job, copy.Destination) == (part.Copy.Pair.Job, part.Copy.Destination) && copy.Latest <= part.Copy.Latest)));
         return (await SavedTree.OpenAsync(state, store, [.. series], Moment.Latest, cancellation)).Parts;
     }
 

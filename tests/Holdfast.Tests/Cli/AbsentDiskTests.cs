@@ -50,6 +50,13 @@ public sealed class AbsentDiskTests : IDisposable
         Has($"disk {disk}", await _stage.RunAsync(ExitCode.Failed, "restore", "data:doc"));
         Has($"disk {disk}", await _stage.RunAsync(ExitCode.Usage, "restore", "data:new"));
         await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--to", "./last");
+        Assert.Equal(["doc", "same"], await ListAsync());
+        Assert.Equal(["doc", "new", "same"], await ListAsync("--deleted"));
+
+        async Task<IEnumerable<string?>> ListAsync(params string[] options) =>
+            BackupFixture
+                .Rows(await _stage.RunAsync(ExitCode.Done, ["ls", "data:.", "--json", .. options]))
+                .Select(row => row.GetProperty("path").GetString());
     }
 
     [Fact]
