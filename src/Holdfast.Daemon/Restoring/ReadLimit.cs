@@ -184,10 +184,14 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         CancellationToken cancellation
     )
     {
-        if (path.IsRoot || !Contains(path))
+        if (path.IsRoot && Contains(path))
             return 0;
         if (_closedUntil.TryGetValue((pair.Id, path), out var until))
             return until;
+        if (!Contains(path))
+            return _closedUntil[(pair.Id, path)] = await IsRevokedAsync(state, pair, path, cancellation)
+                ? long.MaxValue
+                : 0;
         until = await ClosedUntilAsync(state, pair, path.Parent, cancellation);
         await foreach (var one in state.Snapshots.StatesOfAsync(pair, path, cancellation))
         {
@@ -200,6 +204,42 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         )
             until = long.MaxValue;
         return _closedUntil[(pair.Id, path)] = until;
+    }
+
+    // Users often reach their directory through a mount or a further group, so a closed one above it says nothing.
+    // It does if it let this user in, unlike others, and has stopped doing so since the account was created.
+    private async ValueTask<bool> IsRevokedAsync(
+        IStateDb state,
+        SyncPair pair,
+        TreePath above,
+        CancellationToken cancellation
+    )
+    {
+        const int OthersEnter = 0b001;
+        foreach (var path in above.AndAbove().Append(TreePath.Root))
+        {
+            if (
+                await FindLastAsync(state, path, EntryKind.Directory, cancellation) is not { } last
+                || Allows(last, AccessKinds.Enter)
+            )
+                continue;
+            var granted = await state
+                .Snapshots.StatesOfAsync(pair, path, cancellation)
+                .LastOrDefaultAsync(
+                    one => (one.Row.Source.Mode & OthersEnter) == 0 && Allows(one.Row, AccessKinds.Enter),
+                    cancellation
+                );
+            if (
+                granted is not null
+                && !(
+                    granted.Until > 0
+                    && await state.Snapshots.ListAsync(pair, granted.Until + 1, 1, cancellation) is [var ending]
+                    && ending.Time < Created
+                )
+            )
+                return true;
+        }
+        return false;
     }
 
     private bool Allows(BaselineEntry row, AccessKinds wanted)

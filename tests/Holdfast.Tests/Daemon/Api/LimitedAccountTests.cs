@@ -347,6 +347,24 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         Assert.False(answer.IsSuccessStatusCode);
     }
 
+    [Theory]
+    [InlineData(Modes.O750, false)]
+    [InlineData(Modes.O755, true)]
+    public async Task A_directory_above_counts_if_it_revokes_what_it_gave_to_the_user(int mode, bool staysOpen)
+    {
+        Posix.Chown(Bytes(""), 0, Al);
+        Posix.Chmod(Bytes(""), mode);
+        await BackUpAsync();
+        var file = $"/api/v1/files/download?store=homes&path=al/work/Analysis.ipynb&snapshot={_runs[^1]}";
+        Assert.Equal("first", await _al.GetStringAsync(file, Cancellation));
+        Posix.Chmod(Bytes(""), Modes.O700);
+        await BackUpAsync();
+
+        using var answer = await _al.GetAsync(file, Cancellation);
+
+        Assert.Equal(staysOpen, answer.IsSuccessStatusCode);
+    }
+
     [Fact]
     public async Task What_only_one_job_has_seen_closed_is_closed_in_the_copies_of_the_other_too()
     {
