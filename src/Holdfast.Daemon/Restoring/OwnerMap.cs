@@ -170,7 +170,7 @@ internal sealed class OwnerMap
     public static Match Find(NamedAccount named, Func<string, bool, int?> idOf, Func<int, bool, string?> nameOf)
     {
         var (isGroup, id, hasName) = (named.Account.IsGroup, named.Account.Id, named.Name.Length > 0);
-        if (hasName && idOf(named.Name, isGroup) is { } number)
+        if (hasName && idOf(named.Name, isGroup) is { } number && (number == id || !named.IsFormer))
             return new Match(number, IsKnown: true, number == id ? null : nameOf(id, isGroup));
         if (nameOf(id, isGroup) is not { } other)
             return new Match(id, IsKnown: !hasName);
@@ -203,6 +203,14 @@ internal sealed class OwnerMap
             return new Finding(Code, Severity.Info, path, message, "--numeric-owners keeps the numbers");
         }
 
+        if (named.IsFormer)
+            return new Finding(
+                Code,
+                other is null ? Severity.Info : Severity.Warning,
+                path,
+                $"{who} had the number {id}, which no longer is that account's, and is restored as {(uint)number}",
+                $"if a {kind} of this machine is the same one, change the owner of those files"
+            );
         var (unknown, advice) =
             named.Name.Length > 0
                 ? (

@@ -15,6 +15,9 @@ internal sealed record NamedAccount(AccountId Account, string Name)
     private const int FirstSpare = 2_000_000_000;
     private const int SpareCount = 100_000_000;
 
+    /// <summary>Whether the account was deleted. One with its name and another number may be somebody else's.</summary>
+    public bool IsFormer { get; init; }
+
     /// <summary>Stands for the account where it is unknown. It follows from the name, so later snapshots tell whose it is.</summary>
     public int SpareNumber =>
         FirstSpare
@@ -32,6 +35,9 @@ internal sealed class RecordedNames
     // For each pair and number: its names, each with the first snapshot that has it, the oldest first.
     private readonly Dictionary<(long Pair, AccountId Account), List<(long Since, NamedAccount Named)>> _names = [];
     private readonly HashSet<(long Pair, AccountId Account)> _unnamed = [];
+
+    // The names of a lost machine, each with a snapshot of its successor that begins to have another for their number.
+    private readonly HashSet<(long Pair, NamedAccount Named, long Since)> _inherited = [];
     private readonly Dictionary<string, string> _places = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _targets = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(long Pair, long Before), long> _complete = new();
@@ -76,8 +82,10 @@ internal sealed class RecordedNames
                     if (name.Length == 0)
                         recorded._unnamed.Add((part.Copy.Pair.Id, account));
                     else
-                        recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
+                        recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name), names);
                 }
+                foreach (var (account, name) in names.Inherited)
+                    recorded._inherited.Add((part.Copy.Pair.Id, new NamedAccount(account, name), top.Since));
             }
         }
         recorded.NameSpareNumbers();
@@ -177,9 +185,10 @@ internal sealed class RecordedNames
             if (names.Count > 1)
                 snapshot ??= await FindSnapshotAsync(saved, cancellation);
             var at = Math.Max(0, names.FindLastIndex(one => one.Since <= snapshot));
-            // An account that got another number still owns what was not given to anybody since.
+            // An account that got another number on a new machine still owns what was restored with its old one.
             while (
                 at > 0
+                && _inherited.Contains((saved.Part.Copy.Pair.Id, names[at - 1].Named, names[at].Since))
                 && HasMoved(saved.Part.Copy.Pair, names[at - 1], names[at].Since)
                 && await HadSameOwnersAsync(saved, names[at].Since - 1, cancellation)
             )
@@ -235,11 +244,23 @@ internal sealed class RecordedNames
         }
     }
 
-    private void Add(SyncPair pair, long since, NamedAccount named)
+    private void Add(SyncPair pair, long since, NamedAccount named, RecordedSource? all = null)
     {
         if (!_names.TryGetValue((pair.Id, named.Account), out var names))
             _names[(pair.Id, named.Account)] = names = [];
-        if (names.Count == 0 || names[^1].Named != named)
+        named = named with { IsFormer = all?.Former.ContainsKey(named.Account) == true };
+        var last = names.LastOrDefault();
+        if (last.Named == named)
+            return;
+        // Only an account that got another number, and was never without one, keeps what it had before.
+        var hasMoved =
+            named.IsFormer
+            && all!.Names.Any(one =>
+                one.Value == named.Name && one.Key.IsGroup == named.Account.IsGroup && !all.Former.ContainsKey(one.Key)
+            );
+        if (last.Named?.Name == named.Name && !hasMoved)
+            names[^1] = (last.Since, named);
+        else
             names.Add((since, named));
     }
 

@@ -12,6 +12,13 @@ public readonly record struct AccountId(bool IsGroup, int Id);
 /// <param name="Names">The names. Numbers without one are left out.</param>
 public sealed record RecordedSource(string Location, ImmutableDictionary<AccountId, string> Names)
 {
+    /// <summary>Those of the <see cref="Names"/> whose numbers no longer have an account.</summary>
+    public ImmutableDictionary<AccountId, string> Former { get; init; } = ImmutableDictionary<AccountId, string>.Empty;
+
+    /// <summary>The names of a lost machine that its successor does not have for these numbers. Restored files may have kept them.</summary>
+    public ImmutableDictionary<AccountId, string> Inherited { get; init; } =
+        ImmutableDictionary<AccountId, string>.Empty;
+
     /// <summary>The name of a list of sources, in the order of <see cref="Location"/>; null for a single one.</summary>
     public string? List { get; init; }
 
@@ -51,15 +58,20 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         other is not null
         && Location == other.Location
         && List == other.List
-        && Names.Count == other.Names.Count
-        && Names.All(other.Names.Contains)
-        && Above.Count == other.Above.Count
-        && Above.All(other.Above.Contains)
-        && Targets.Count == other.Targets.Count
-        && Targets.All(other.Targets.Contains)
+        && AreEqual(Names, other.Names)
+        && AreEqual(Former, other.Former)
+        && AreEqual(Inherited, other.Inherited)
+        && AreEqual(Above, other.Above)
+        && AreEqual(Targets, other.Targets)
         && Skipped.SetEquals(other.Skipped)
         && Settings.SequenceEqual(other.Settings);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Names.Count;
+
+    private static bool AreEqual<TKey, TValue>(
+        ImmutableDictionary<TKey, TValue> one,
+        ImmutableDictionary<TKey, TValue> other
+    )
+        where TKey : notnull => one.Count == other.Count && one.All(other.Contains);
 }

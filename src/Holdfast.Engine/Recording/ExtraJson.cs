@@ -13,6 +13,8 @@ public static class ExtraJson
     // Precedes each rule that stands for files with rules. Programs that do not know those read that anything may have
     // been left out, so their restores remove nothing that the job did not save.
     private const string AnyName = "- ?*";
+    private const string Former = "former_";
+    private const string Inherited = "inherited_";
 
     private static readonly JsonEncodedText Attributes = JsonEncodedText.Encode("xattrs");
 
@@ -49,8 +51,11 @@ public static class ExtraJson
             writer.WriteString("location"u8, names.Location);
             if (names.List is { } list)
                 writer.WriteString("list"u8, list);
-            WriteNames(writer, "users"u8, names.Names.Where(one => !one.Key.IsGroup));
-            WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
+            WriteAccounts(writer, "", names.Names);
+            if (!names.Former.IsEmpty)
+                WriteAccounts(writer, Former, names.Former);
+            if (!names.Inherited.IsEmpty)
+                WriteAccounts(writer, Inherited, names.Inherited);
             if (!names.Above.IsEmpty)
                 WriteAbove(writer, names.Above);
             if (!names.Targets.IsEmpty)
@@ -171,9 +176,19 @@ public static class ExtraJson
         return texts;
     }
 
+    private static void WriteAccounts(
+        Utf8JsonWriter writer,
+        string prefix,
+        ImmutableDictionary<AccountId, string> names
+    )
+    {
+        WriteNames(writer, prefix + "users", names.Where(one => !one.Key.IsGroup));
+        WriteNames(writer, prefix + "groups", names.Where(one => one.Key.IsGroup));
+    }
+
     private static void WriteNames(
         Utf8JsonWriter writer,
-        ReadOnlySpan<byte> kind,
+        string kind,
         IEnumerable<KeyValuePair<AccountId, string>> names
     )
     {
@@ -229,6 +244,10 @@ public static class ExtraJson
         var (above, list) = (ImmutableDictionary<string, FilePermissions>.Empty, default(string));
         var targets = ImmutableDictionary.CreateBuilder<string, string>();
         var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
+        var (former, inherited) = (
+            ImmutableDictionary.CreateBuilder<AccountId, string>(),
+            ImmutableDictionary.CreateBuilder<AccountId, string>()
+        );
         List<string> settings = [];
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
@@ -265,19 +284,28 @@ public static class ExtraJson
                 settings = ReadTexts(ref reader);
                 continue;
             }
-            var isGroup = reader.ValueTextEquals("groups"u8);
-            if (!isGroup && !reader.ValueTextEquals("users"u8))
-                throw Unknown(ref reader);
+            var (accounts, isGroup) = reader.GetString() switch
+            {
+                "users" => (names, false),
+                "groups" => (names, true),
+                Former + "users" => (former, false),
+                Former + "groups" => (former, true),
+                Inherited + "users" => (inherited, false),
+                Inherited + "groups" => (inherited, true),
+                _ => throw Unknown(ref reader),
+            };
             ReadStart(ref reader);
             while (ReadProperty(ref reader))
             {
                 if (!int.TryParse(reader.GetString(), CultureInfo.InvariantCulture, out var id))
                     throw Unknown(ref reader);
-                names[new AccountId(isGroup, id)] = ReadString(ref reader);
+                accounts[new AccountId(isGroup, id)] = ReadString(ref reader);
             }
         }
         return new RecordedSource(location, names.ToImmutable())
         {
+            Former = former.ToImmutable(),
+            Inherited = inherited.ToImmutable(),
             List = list,
             Above = above,
             Targets = targets.ToImmutable(),

@@ -11,7 +11,7 @@ namespace Holdfast.Engine.Recording;
 public sealed class TopRecorder
 {
     private static readonly Scope Top = Scope.Of([new ScopeItem(TreePath.Root, false)]);
-    private readonly IBaselines _baselines;
+    private readonly IStateDb _state;
     private readonly SyncPair _pair;
     private readonly IStore _source;
     private readonly IAccountStore? _accounts;
@@ -25,10 +25,11 @@ public sealed class TopRecorder
     private ImmutableDictionary<string, FilePermissions>? _above;
     private bool _hasEarlierRows;
     private bool _hasLooked;
+    private bool? _isSuccessor;
 
-    private TopRecorder(IBaselines baselines, SyncPair pair, IStore source, Selection selection, bool isFull)
+    private TopRecorder(IStateDb state, SyncPair pair, IStore source, Selection selection, bool isFull)
     {
-        (_baselines, _pair, _location, _isFull) = (baselines, pair, source.Facts.Location, isFull);
+        (_state, _pair, _location, _isFull) = (state, pair, source.Facts.Location, isFull);
         (_accounts, _listsOwners) = (source.GetCapability<IAccountStore>(), source.Facts.ListsOwners);
         _list = SourceList.Is(source.Facts.Name) ? source.Facts.Name : null;
         _selection = selection.Equals(Selection.All) ? null : selection;
@@ -38,14 +39,14 @@ public sealed class TopRecorder
     private ImmutableArray<string>? Settings { get; init; }
 
     /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
-    /// <param name="baselines">The records.</param>
+    /// <param name="state">The records.</param>
     /// <param name="pair">The pair of stores.</param>
     /// <param name="source">The source.</param>
     /// <param name="selection">What the job saves of it.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
     /// <param name="settings">See <see cref="RecordedSource.Settings"/>; null keeps the recorded ones.</param>
     public static TopRecorder? For(
-        IBaselines baselines,
+        IStateDb state,
         SyncPair? pair,
         IStore? source,
         Selection selection,
@@ -53,7 +54,7 @@ public sealed class TopRecorder
         ImmutableArray<string>? settings = null
     ) =>
         pair is not null && source is not null
-            ? new TopRecorder(baselines, pair, source, selection, isFull) { Settings = settings }
+            ? new TopRecorder(state, pair, source, selection, isFull) { Settings = settings }
             : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
@@ -80,7 +81,7 @@ public sealed class TopRecorder
         if (at < 0 && (_hasLooked || changes.Count == 0) && _seen.IsSubsetOf(_asked))
             return;
         _hasLooked = true;
-        var stored = await _baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
+        var stored = await _state.Baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
         // A first run records the top directory last.
         if ((at < 0 ? stored : changes[at].Entry) is not { Path.IsRoot: true } top)
             return;
@@ -88,13 +89,15 @@ public sealed class TopRecorder
         if (known is null && _hasEarlierRows && _accounts is not null)
         {
             _hasEarlierRows = false;
-            await foreach (var row in _baselines.ReadAsync(_pair, Scope.All, cancellation))
+            await foreach (var row in _state.Baselines.ReadAsync(_pair, Scope.All, cancellation))
                 See(row);
         }
 
         _above ??= ReadAbove(known);
         var names =
-            _accounts is null && _above.IsEmpty && known is null && Settings is null or [] ? null : Describe(known);
+            _accounts is null && _above.IsEmpty && known is null && Settings is null or []
+                ? null
+                : await DescribeAsync(known, cancellation);
         if (names is null && _selection is null && top.Extra is null)
             return;
         var named = top with
@@ -113,22 +116,25 @@ public sealed class TopRecorder
     {
         if (!_isFull && mounts.Count == 0)
             return null;
-        var top = await _baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
+        var top = await _state.Baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
         if (top is not { Path.IsRoot: true, Extra.Names: { } names })
             return null;
-        var now = Describe(names) with { Skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts) };
+        var now = await DescribeAsync(names, cancellation) with
+        {
+            Skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts),
+        };
         var extra = top.Extra with { Names = now, Selection = _selection };
         return extra.Equals(top.Extra) ? null : new BaselineChange(TreePath.Root, true, top with { Extra = extra });
     }
 
-    private RecordedSource Describe(RecordedSource? known)
+    private async ValueTask<RecordedSource> DescribeAsync(RecordedSource? known, CancellationToken cancellation)
     {
+        _isSuccessor ??= await _state.Catalogs.FindAsync(_pair, cancellation) is { IsUnconfirmed: true };
         _above ??= ReadAbove(known);
         known ??= new RecordedSource(_location, ImmutableDictionary<AccountId, string>.Empty);
-        return known with
+        return (_accounts is null ? known : LookUp(_accounts, known)) with
         {
             Location = _location,
-            Names = _accounts is null ? known.Names : LookUp(_accounts, known.Names),
             List = _list,
             Above = _above,
             Targets = ReadTargets(),
@@ -179,25 +185,38 @@ public sealed class TopRecorder
 
     // A number keeps its last name when the account is deleted, or the name service is away.
     // One that never had any gets an empty name, so that full runs look it up again.
-    private ImmutableDictionary<AccountId, string> LookUp(
-        IAccountStore accounts,
-        ImmutableDictionary<AccountId, string> names
-    )
+    private RecordedSource LookUp(IAccountStore accounts, RecordedSource known)
     {
+        var (names, former, inherited) = (
+            known.Names.ToBuilder(),
+            known.Former.ToBuilder(),
+            known.Inherited.ToBuilder()
+        );
         List<AccountId> wanted = [.. _isFull ? _seen.Concat(names.Keys) : _seen];
         for (var i = 0; i < wanted.Count; i++)
         {
             var account = wanted[i];
-            names = names.SetItem(account, names.GetValueOrDefault(account, ""));
+            var earlier = names[account] = names.GetValueOrDefault(account, "");
             try
             {
-                if (!_asked.Add(account) || accounts.NameOf(account.Id, account.IsGroup) is not { } name)
+                if (!_asked.Add(account))
                     continue;
-                var earlier = names[account];
-                names = names.SetItem(account, name);
-                // This tells an account that got another number from one that was renamed or deleted.
-                if (earlier.Length > 0 && earlier != name && accounts.IdOf(earlier, account.IsGroup) is { } id)
-                    wanted.Add(account with { Id = id });
+                var name = accounts.NameOf(account.Id, account.IsGroup);
+                names[account] = name ?? earlier;
+                if (name == inherited.GetValueOrDefault(account, ""))
+                    inherited.Remove(account);
+                if (earlier.Length > 0 && earlier != name)
+                {
+                    if (_isSuccessor == true && !former.ContainsKey(account))
+                        inherited[account] = earlier;
+                    else if (inherited.GetValueOrDefault(account) != earlier)
+                        former[account] = earlier;
+                    // This tells an account that got another number from one that was renamed or deleted.
+                    if (accounts.IdOf(earlier, account.IsGroup) is { } id)
+                        wanted.Add(account with { Id = id });
+                }
+                if (name is not null)
+                    former.Remove(account);
             }
             catch (IOException)
             {
@@ -205,6 +224,11 @@ public sealed class TopRecorder
             }
         }
 
-        return names;
+        return known with
+        {
+            Names = names.ToImmutable(),
+            Former = former.ToImmutable(),
+            Inherited = inherited.ToImmutable(),
+        };
     }
 }

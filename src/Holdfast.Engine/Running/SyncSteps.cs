@@ -26,6 +26,9 @@ internal sealed class SyncSteps(
     private bool _isStreaming;
     private StreamedNames? _streamed;
 
+    // Files that stay in this run's snapshot under their saved names. The next run finds out where they are.
+    private readonly HashSet<TreePath> _undecided = [];
+
     /// <summary>Why the source may be another one than before; null if it is the same.</summary>
     public Refusal? Doubt { get; init; }
 
@@ -45,7 +48,7 @@ internal sealed class SyncSteps(
             Top = request.IsReadOnly
                 ? null
                 : TopRecorder.For(
-                    state.Baselines,
+                    state,
                     pair,
                     request.Source,
                     request.Selection,
@@ -171,6 +174,11 @@ internal sealed class SyncSteps(
         await lifecycle.SaveAsync(_run = _run with { Reclaimed = held?.Reclaimed }, cancellation);
 
         var pending = held?.RestAsync(cancellation) ?? plan!.PendingAsync(cancellation);
+        var kept = 0;
+        if (held is not null)
+            _undecided.Clear();
+        if (_undecided.Count > 0)
+            pending = pending.Where(IsDecided);
         var stale = pair is not null && StaleCopies.AppliesTo(request) ? new StaleCopies(state, request, pair) : null;
         pending = stale?.WithoutOpeningAsync(pending, isStored: plan is null, cancellation) ?? pending;
         var job = TransferOf(isPinned: plan is null);
@@ -178,12 +186,17 @@ internal sealed class SyncSteps(
         {
             var transfer = new Transfer(job with { FindNew = _late is null ? null : _late.FindAsync });
             await records.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            if (kept > 0)
+            {
+                await state.Runs.DropPlanAsync(_run.Id, cancellation);
+                _run = _run with { Tally = tally = tally with { Gone = tally.Gone - kept } };
+            }
+            var unseen = (plan?.MaybeMoved ?? []).Where(entry => !_undecided.Contains(entry.Path));
             if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
                 await records.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
             if (
                 _late is not null
-                && await _late.FindRenamedAsync(Recorder.Vanished, plan?.MaybeMoved ?? [], cancellation)
-                    is [_, ..] renamed
+                && await _late.FindRenamedAsync(Recorder.Vanished, unseen, cancellation) is [_, ..] renamed
             )
                 await records.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
             if (stale is null)
@@ -203,6 +216,13 @@ internal sealed class SyncSteps(
             if (_late is not null)
                 _run = _run with { Tally = PlanSum.Total(_run.Tally, _late.Tally) };
             lifecycle.Run = _run = _run.Counted(Recorder.Tally) with { Trashed = Recorder.Trashed };
+        }
+
+        bool IsDecided(Operation operation)
+        {
+            var stays = operation.Kind == OperationKind.Vacate && _undecided.Contains(operation.Path);
+            kept += stays ? 1 : 0;
+            return !stays;
         }
     }
 
@@ -295,6 +315,12 @@ internal sealed class SyncSteps(
         await state.Runs.DropPlanAsync(_run.Id, cancellation);
         var second = new RunPlan(state, request, pair, time);
         await second.BuildAsync(cancellation);
+        // What only the second scan has missed was there during this run, and may have moved again.
+        if (request is { KeepsVersions: true, EmptiesSource: false, Scope.IsAll: true })
+        {
+            _undecided.UnionWith(second.MaybeMoved.Where(entry => entry.IsFile).Select(entry => entry.Path));
+            _undecided.ExceptWith(plan.MaybeMoved.Select(entry => entry.Path));
+        }
         return second;
     }
 

@@ -107,7 +107,7 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         var row = await records.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(directory.Path, false)]), cancellation).FirstAsync(cancellation);
         row = row with { Source = row.Source with { Mode = directory.Mode }, Uncopied = row.Uncopied | UncopiedAttributes.OwnerListed };
         List<BaselineChange> changes = [new(TreePath.Root, true, row with { Path = TreePath.Root }), new(row.Path, true, row)];
-        await TopRecorder.For(records.Baselines, pair, users, Selection.All, isFull: true)!.AddAsync(changes, [], cancellation);
+        await TopRecorder.For(records, pair, users, Selection.All, isFull: true)!.AddAsync(changes, [], cancellation);
         await records.Runs.CommitAsync(run.Id, pair, [], changes, cancellation);
     }
 

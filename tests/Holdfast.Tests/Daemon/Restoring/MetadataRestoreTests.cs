@@ -564,15 +564,22 @@ public sealed class MetadataRestoreTests
     }
 
     [Theory]
-    [InlineData("ada", "902 902 901")]
-    [InlineData("other", "901 901 901")]
-    public async Task Files_that_kept_the_old_number_of_their_owner_follow_that_account(string second, string owners)
+    [InlineData("ada", true, "902 902 901")]
+    [InlineData("ada", false, "901 901 901")]
+    [InlineData("other", true, "901 901 901")]
+    public async Task Files_that_kept_the_old_number_of_their_owner_follow_that_account_on_a_new_machine(
+        string second,
+        bool isNew,
+        string owners
+    )
     {
         Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
         await using var lab = new MetadataFixture();
         lab.Shell("data", "echo x | tee same edited; chown 901 same edited");
         lab.Accounts[901] = "ada";
         await lab.BackUpAsync();
+        if (isNew)
+            await lab.LoseStateAsync();
         (lab.Accounts[901], lab.Accounts[902]) = ("bob", second);
         lab.Shell("data", "echo more >> edited; echo y > new; chown 901 new");
         await lab.BackUpAsync();
@@ -581,6 +588,29 @@ public sealed class MetadataRestoreTests
         Assert.Empty(await lab.RestoreAsync("back"));
 
         Assert.Equal(owners, lab.Shell("back", "echo $(stat -c %u same edited new)"));
+    }
+
+    [Theory]
+    [InlineData(true, "901 901")]
+    [InlineData(false, "901 902")]
+    public async Task Files_of_a_deleted_account_do_not_go_to_a_namesake(bool wasDeleted, string owners)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x | tee stays gone; chown 901 stays gone");
+        lab.Accounts[901] = "ada";
+        await lab.BackUpAsync();
+        lab.Accounts.Remove(901);
+        lab.Shell("data", "rm gone");
+        if (wasDeleted)
+            await lab.BackUpAsync();
+        lab.Accounts[902] = "ada";
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+
+        await lab.RestoreAsync("back");
+
+        Assert.Equal(owners, lab.Shell("back", "echo $(stat -c %u stays gone)"));
     }
 
     [Theory]

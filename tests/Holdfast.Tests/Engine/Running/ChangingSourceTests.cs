@@ -69,6 +69,40 @@ public sealed class ChangingSourceTests
     }
 
     [Fact]
+    public async Task A_file_that_is_moved_behind_the_second_scan_stays_in_the_snapshot()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a/\nz/\nz/1 = first\nz/2 = second");
+        await lab.RunAsync();
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var moves = 0;
+        var source = new ChangingDuringScan(lab.Source, "z", Move) { Changes = 2 };
+
+        var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
+        await lab.RunAsync();
+
+        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+        Assert.Equal((RunState.Succeeded, 0), (run.State, run.Tally.Gone));
+        Assert.Equal(["a/1", "z/2"], await FilesAsync(2));
+        Assert.Equal(["a/1", "a/2"], await FilesAsync(3));
+
+        void Move()
+        {
+            lab.Time.Advance(TimeSpan.FromSeconds(1));
+            var disk = ((MemoryStore)lab.Source).Disk;
+            var moved = disk.Detach(disk.Find(TreePath.From("z"))!, TreePath.From($"z/{++moves}"));
+            disk.Attach(disk.Find(TreePath.From("a"))!, TreePath.From($"a/{moves}"), moved);
+        }
+
+        ValueTask<List<string>> FilesAsync(long snapshot) =>
+            lab
+                .State.Snapshots.ReadAsync(pair!, snapshot, Scope.All, Cancellation)
+                .Where(one => !one.Row.IsDirectory)
+                .Select(one => $"{one.Row.Path}")
+                .ToListAsync(Cancellation);
+    }
+
+    [Fact]
     public async Task A_saved_mail_that_is_renamed_again_before_a_run_of_its_earlier_names_stays_in_the_snapshot()
     {
         await using var lab = new EngineFixture();
@@ -108,9 +142,11 @@ public sealed class ChangingSourceTests
         Assert.Equal(1, source.Scans);
     }
 
-    /// <summary>Changes when its first scan reaches a name.</summary>
+    /// <summary>Changes when its first scans reach a name.</summary>
     private sealed class ChangingDuringScan(IStore inner, string name, Action change) : StoreWrapper(inner, false)
     {
+        public int Changes { get; init; } = 1;
+
         public int Scans { get; private set; }
 
         public override async IAsyncEnumerable<Entry> ListAsync(
@@ -120,7 +156,7 @@ public sealed class ChangingSourceTests
         {
             await foreach (var entry in Inner.ListAsync(request, cancellation).TakeWhile(IsBefore))
                 yield return entry;
-            if (++Scans == 1)
+            if (++Scans <= Changes)
                 change();
             await foreach (var entry in Inner.ListAsync(request, cancellation).SkipWhile(IsBefore))
                 yield return entry;
