@@ -210,6 +210,7 @@ internal sealed class OwnerMap
                 path,
                 $"{who} had the number {id}, which no longer is that account's, and is restored as {(uint)number}",
                 $"if a {kind} of this machine is the same one, change the owner of those files"
+                    + (other is null ? "" : $"; if that is {other}, repeat with --numeric-owners --force")
             );
         var (unknown, advice) =
             named.Name.Length > 0

@@ -15,7 +15,7 @@ internal sealed record NamedAccount(AccountId Account, string Name)
     private const int FirstSpare = 2_000_000_000;
     private const int SpareCount = 100_000_000;
 
-    /// <summary>Whether the account was deleted. One with its name and another number may be somebody else's.</summary>
+    /// <summary>Whether the account was deleted or renamed. One with its name and another number may be somebody else's.</summary>
     public bool IsFormer { get; init; }
 
     /// <summary>Stands for the account where it is unknown. It follows from the name, so later snapshots tell whose it is.</summary>
@@ -253,14 +253,19 @@ internal sealed class RecordedNames
         if (last.Named == named)
             return;
         // Only an account that got another number, and was never without one, keeps what it had before.
-        var hasMoved =
-            named.IsFormer
-            && all!.Names.Any(one =>
-                one.Value == named.Name && one.Key.IsGroup == named.Account.IsGroup && !all.Former.ContainsKey(one.Key)
+        var hasEnded =
+            last.Named is { } was
+            && all is not null
+            && all.Inherited.GetValueOrDefault(was.Account) != was.Name
+            && !all.Names.Any(one =>
+                one.Value == was.Name && one.Key.IsGroup == was.Account.IsGroup && !all.Former.ContainsKey(one.Key)
             );
-        if (last.Named?.Name == named.Name && !hasMoved)
+        if (hasEnded)
+            names[^1] = (last.Since, last.Named with { IsFormer = true });
+        // The name service was only away.
+        else if (last.Named == named with { IsFormer = true })
             names[^1] = (last.Since, named);
-        else
+        if (names.LastOrDefault().Named != named)
             names.Add((since, named));
     }
 

@@ -256,9 +256,9 @@ public sealed class MetadataRestoreTests
     }
 
     [Theory]
-    [InlineData("archive", "48003")]
-    [InlineData("backup", "48002")]
-    public async Task An_archived_file_keeps_the_name_that_its_owner_had_then(string kind, string owner)
+    [InlineData("archive", true)]
+    [InlineData("backup", false)]
+    public async Task An_archived_file_keeps_the_name_that_its_owner_had_then(string kind, bool isOfFirst)
     {
         Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
         await using var lab = new MetadataFixture { Kind = kind };
@@ -270,8 +270,9 @@ public sealed class MetadataRestoreTests
         await lab.BackUpAsync();
         lab.Accounts[48003] = "dan";
 
-        Assert.Empty(await lab.RestoreAsync("back"));
+        Assert.Equal(isOfFirst ? ["owner:."] : [], await lab.RestoreAsync("back"));
 
+        var owner = isOfFirst ? new NamedAccount(default, "dan").SpareNumber : 48002;
         Assert.Equal($"48002 {owner}", lab.Shell("back", "echo $(stat -c %u later thesis)"));
     }
 
@@ -588,6 +589,24 @@ public sealed class MetadataRestoreTests
         Assert.Empty(await lab.RestoreAsync("back"));
 
         Assert.Equal(owners, lab.Shell("back", "echo $(stat -c %u same edited new)"));
+    }
+
+    [Fact]
+    public async Task A_deleted_file_of_a_renamed_account_does_not_go_to_a_namesake()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x | tee stays gone; chown 901 stays gone");
+        lab.Accounts[901] = "ada";
+        await lab.BackUpAsync();
+        lab.Accounts[901] = "ada-m";
+        lab.Shell("data", "rm gone");
+        await lab.BackUpAsync();
+        lab.Accounts[902] = "ada";
+
+        Assert.Equal(["owner:."], await lab.RestoreAsync("back"));
+
+        Assert.Equal("stays", lab.Shell("back", "echo $(find . -uid 901 -printf %f -o -uid 902 -printf %f)"));
     }
 
     [Theory]
