@@ -31,12 +31,13 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         SyncPair pair,
         string run,
         bool savedAll,
+        bool hasFailed,
         bool isFull,
         Consistency consistency,
         CancellationToken cancellation
     ) =>
         writer.ChangeLazilyAsync(
-            connection => new StateTracker(connection, pair.Id, run).End(savedAll, isFull, consistency),
+            connection => new StateTracker(connection, pair.Id, run).End(savedAll, hasFailed, isFull, consistency),
             cancellation
         );
 

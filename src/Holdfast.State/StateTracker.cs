@@ -100,8 +100,8 @@ internal sealed class StateTracker
         }
     }
 
-    /// <summary>Ends the snapshot. Without changes, one is made only to say that the source is now saved completely.</summary>
-    public void End(bool savedAll, bool isFull, Consistency consistency)
+    /// <summary>Ends the snapshot. Without changes, one is made only to say that the source is now saved completely, or no longer.</summary>
+    public void End(bool savedAll, bool hasFailed, bool isFull, Consistency consistency)
     {
         if (_snapshot is null)
             return;
@@ -114,7 +114,8 @@ internal sealed class StateTracker
         var isComplete = savedAll && (isFull || before is { IsComplete: true, IsDoubtful: false });
         var wasSure = before is { IsComplete: true, IsDoubtful: false, IsReconstructed: false };
         var completes = isComplete && ((isFull && !wasSure) || consistency < before?.Consistency);
-        if (!SnapshotRows.IsOpen(_connection, _leg, Number) && !HasPendingStates() && !completes)
+        var fails = hasFailed && before is { IsComplete: true };
+        if (!SnapshotRows.IsOpen(_connection, _leg, Number) && !HasPendingStates() && !completes && !fails)
             return;
         var ended = _snapshot with
         {

@@ -386,6 +386,9 @@ internal sealed class SyncSteps(
             && plan is null or { SawAll: true }
             && !await LeavesOutdatedAsync(findings, cancellation);
         var savedAll = triedAll && run.State == RunState.Succeeded;
+        var hasFailed =
+            request is { KeepsVersions: true, EmptiesSource: false }
+            && run is { State: RunState.Partial, Tally.Failed: > 0 };
         // A full scan that met no later change has the source as it was when the run began.
         var consistency =
             !isFull ? await UnreportedChanges.JudgeAsync(state, request, pair!, cancellation)
@@ -393,7 +396,7 @@ internal sealed class SyncSteps(
             : Consistency.Exact;
         if (plan is null || request is not { Missed: { } missed, Claim: null })
         {
-            await state.Snapshots.EndAsync(pair!, run.Id, savedAll, isFull, consistency, cancellation);
+            await state.Snapshots.EndAsync(pair!, run.Id, savedAll, hasFailed, isFull, consistency, cancellation);
             return;
         }
 
@@ -409,7 +412,7 @@ internal sealed class SyncSteps(
         var isWhole = isFull || (isExplained && missed.IsEmpty && before is { IsComplete: false });
         if (!missed.IsEmpty)
             consistency = Consistency.Changing;
-        await state.Snapshots.EndAsync(pair!, run.Id, savedAll, isWhole, consistency, cancellation);
+        await state.Snapshots.EndAsync(pair!, run.Id, savedAll, hasFailed, isWhole, consistency, cancellation);
         if (isExplained && await state.Snapshots.ListAsync(pair!, long.MaxValue, 1, cancellation) is [var last])
             missed.Explain(pair!, last);
     }

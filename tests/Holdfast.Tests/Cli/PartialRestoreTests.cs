@@ -2,6 +2,7 @@ using System.Text;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -12,6 +13,21 @@ public sealed class PartialRestoreTests : IDisposable
     private readonly BackupFixture _stage = new("");
 
     public void Dispose() => _stage.Dispose();
+
+    [Fact]
+    public async Task A_new_machine_learns_of_a_failed_file_that_was_the_only_change()
+    {
+        Tools.Run("sqlite3", _stage.Place("data/app.db"), "CREATE TABLE t (x); INSERT INTO t VALUES (1)");
+        await _stage.DayAsync();
+        File.WriteAllText(_stage.Place("data/app.db"), "");
+        await _stage.RunAsync(ExitCode.Failed, "run");
+        await _stage.RunAsync(ExitCode.Failed, "run");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Contains("snapshot 2", told, StringComparison.Ordinal);
+        Assert.Contains("app.db", told, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task What_git_deleted_in_a_repository_that_went_on_stays_deleted()

@@ -30,7 +30,7 @@ internal static class RestoreHandler
         if (call.Option("to") is { } target && services.Config.FindStore(target) is { Dumps: not null })
             return await LoadHandler.RunAsync(call, request with { Store = from ?? request.Store }, target, cancellation);
         if (call.Has("backup") && call.Option("to") is not ['/', ..])
-            throw new UsageException("restore: --backup requires a directory to restore to, such as: --to ./back");
+            throw new UsageException("restore: --backup requires a directory to restore to, with a slash in its name, such as: --to ./back");
         if (IsContentOnly(call, request)) request = request with { Top = request.Path };
         var exit = await RestoreAsync(call, request, from, call.Option("to"), cancellation);
         return request.Store is null ? exit : RunHandler.Worse(exit, await RestoreInnerHandler.RunAsync(call, request, from, cancellation));
