@@ -127,6 +127,8 @@ public sealed class RestoredStateTests : IDisposable
         _stage.Time.SetClock(_stage.Time.GetUtcNow().AddHours(-12));
         _stage.Write("data/proj/budget", "day 12");
         await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        _stage.Time.Advance(TimeSpan.FromHours(2));
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
 
         var told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:proj", "--at", at, "--to", "./back");
 
