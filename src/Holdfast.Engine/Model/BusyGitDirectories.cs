@@ -9,14 +9,30 @@ public sealed class BusyGitDirectories
     // The changes that a watching run saves are collected before it starts.
     private const long MarginSeconds = 60;
     private readonly HashSet<TreePath> _objects = [];
+    private readonly HashSet<TreePath> _packed = [];
 
     /// <summary>The directories with their objects. Some may not exist.</summary>
     public IReadOnlyCollection<TreePath> Objects => _objects;
+
+    /// <summary>The files into which references may have been packed since the scan. Some may not exist.</summary>
+    public IReadOnlyCollection<TreePath> Packed => _packed;
+
+    /// <summary>The git directory of a branch or tag that was gone at its turn; null for any other outcome.</summary>
+    public static TreePath? OfVanished(Outcome outcome) =>
+        outcome is { HasVanished: true, Operation: { IsOfDirectory: false, Path: var path } }
+        && !path.Name.EndsWith(".lock"u8)
+            ? path.Parent.AndAbove().Where(IsOfBranches).Select(one => (TreePath?)one.Parent.Parent).LastOrDefault()
+            : null;
 
     /// <summary>Takes an outcome of a run that started at a moment.</summary>
     public void See(Outcome outcome, DateTimeOffset started)
     {
         ArgumentNullException.ThrowIfNull(outcome);
+        if (OfVanished(outcome) is { } git)
+        {
+            _objects.Add(git.Child("objects"u8));
+            _packed.Add(git.Child("packed-refs"u8));
+        }
         if (
             outcome is not { Kind: OutcomeKind.Done, SourceRead: { IsFile: true } file }
             || FileTimes.LastChange(file) / 1_000_000_000 < started.ToUnixTimeSeconds() - MarginSeconds
@@ -25,6 +41,11 @@ public sealed class BusyGitDirectories
         foreach (var path in outcome.Operation.Path.AndAbove().Where(IsReference))
             _objects.Add(path.Parent.Child("objects"u8));
     }
+
+    private static bool IsOfBranches(TreePath path) =>
+        path.Depth > 1
+        && path.Parent.Name.SequenceEqual("refs"u8)
+        && (path.Name.SequenceEqual("heads"u8) || path.Name.SequenceEqual("tags"u8));
 
     private static bool IsReference(TreePath path) =>
         path.Name.SequenceEqual("refs"u8)

@@ -195,7 +195,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         Git.See(outcome, run.Started);
         SawChanges |= outcome.HasVanished
             || FileTimes.HasChanged(outcome.SourceRead, FrozenAt ?? run.Started, time.GetUtcNow());
-        if (outcome.HasVanished)
+        // The snapshot may have an earlier state of that branch, and no watcher follows a full scan with a correction.
+        if (outcome.HasVanished && !(keepsVersions && Scope.IsAll && BusyGitDirectories.OfVanished(outcome) is not null))
         {
             _undone.Add(outcome.Operation);
             if (Vanished.Count < MaxVanished) Vanished.Add(outcome.Operation);

@@ -59,6 +59,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             foreach (var objects in git.Objects)
                 if (await source.StatAsync(objects.Parent.Child("HEAD"u8), cancellation) is { IsFile: true }) found.Add(new ScopeItem(objects, true));
+            if (found.Count > 0) found.AddRange(git.Packed.Select(file => new ScopeItem(file, false)));
             return found.Count == 0 ? [] : await PlanAsync(request with { Scope = Scope.Of(found) }, entry => IsSmall(entry) && !entry.Path.Name.StartsWith("tmp_"u8), cancellation);
         }
         // The next run finds them again, and reports what is wrong.

@@ -7,6 +7,40 @@ namespace Holdfast.Tests.Engine;
 public sealed class BusyGitTests
 {
     [Theory]
+    [InlineData("main", RunState.Partial)]
+    [InlineData("main.lock", RunState.Succeeded)]
+    public async Task A_branch_that_is_packed_before_its_turn_is_saved_and_leaves_the_run_partial(
+        string name,
+        RunState state
+    )
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "git/HEAD = h\ngit/objects/aa/one = 1\ngit/refs/heads/other = o");
+        var request = lab.Request(new MirrorRules { IsBackup = true }) with { KeepsVersions = true };
+        await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+        var git = $"{lab.Root}/source/git";
+        File.WriteAllText($"{git}/refs/heads/{name}", "one");
+        request = lab.Request(new MirrorRules { IsBackup = true }) with
+        {
+            KeepsVersions = true,
+            MayStream = false,
+            BeforeChanges = Pack,
+        };
+
+        var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+
+        Assert.Equal(state, run.State);
+        Assert.Equal(state == RunState.Partial, File.Exists($"{lab.Root}/destination/git/packed-refs"));
+
+        ValueTask Pack(CancellationToken cancellation)
+        {
+            File.WriteAllText($"{git}/packed-refs", "packed");
+            File.Delete($"{git}/refs/heads/{name}");
+            return default;
+        }
+    }
+
+    [Theory]
     [InlineData("site/.git", "refs/heads/main", true)]
     [InlineData("bare", "refs/heads/main", true)]
     [InlineData("site/.git", "index", true)]
