@@ -15,7 +15,7 @@ internal sealed record NamedAccount(AccountId Account, string Name)
     private const int FirstSpare = 2_000_000_000;
     private const int SpareCount = 100_000_000;
 
-    /// <summary>Whether the account was deleted or renamed. One with its name and another number may be somebody else's.</summary>
+    /// <summary>Whether the account was deleted or renamed. A later account with its name may belong to another person.</summary>
     public bool IsFormer { get; init; }
 
     /// <summary>Stands for the account where it is unknown. It follows from the name, so later snapshots tell whose it is.</summary>
