@@ -26,13 +26,6 @@ internal sealed partial class DaemonFacade
     /// <inheritdoc cref="ProgramPath.Of"/>
     public static string FindProgram(string program) => ProgramPath.Of(program);
 
-    /// <summary>Whether users other than the owners can enter a directory and all those above it.</summary>
-    public static bool IsOpen(string directory) =>
-        !OperatingSystem.IsWindows()
-        && Directory.Exists(directory)
-        && (File.GetUnixFileMode(directory) & (UnixFileMode.GroupExecute | UnixFileMode.OtherExecute)) != 0
-        && (Path.GetDirectoryName(directory) is not { } above || IsOpen(above));
-
     /// <summary>Whether two directories are in the same file system.</summary>
     public static bool ShareDisk(string one, string other) =>
         new SystemPathResolver().Resolve(one).End?.Device == new SystemPathResolver().Resolve(other).End?.Device;
@@ -75,8 +68,6 @@ internal sealed partial class DaemonFacade
             isSaved = settings.Save(change.After, SettingsFile.Digest(change.Before), isForDaemon: true);
             if (!isSaved)
                 throw new CommandException(ExitCode.Failed, $"{settings.Path} was changed meanwhile; try again");
-            if (context.IsRoot && change is { IsNewJob: true, Destination.Path: { } top })
-                CloseIfUnused(top);
         }
         finally
         {
@@ -101,27 +92,6 @@ internal sealed partial class DaemonFacade
                 return;
             Directory.CreateDirectory(directory, mode);
             made.Push(directory);
-        }
-    }
-
-    // Copies belong to the owners of their originals, who could overwrite them.
-    private static void CloseIfUnused(string directory)
-    {
-        if (
-            OperatingSystem.IsWindows()
-            || !IsOpen(directory)
-            || Directory
-                .EnumerateFileSystemEntries(directory)
-                .Any(one => Path.GetFileName(one) is not ("lost+found" or ".holdfast"))
-        )
-            return;
-        try
-        {
-            File.SetUnixFileMode(directory, Directory700);
-        }
-        catch (UnauthorizedAccessException)
-        {
-            // Its file system has no modes. The command warns that it is open.
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
     private readonly Option<string[]> _keys = new("--key")
     {
         Description =
-            "Encrypt with this key file or recovery sheet, which must stay in its place. "
+            "Encrypt with this key file, which must stay in its place, or with a copy of this recovery sheet. "
             + "Repeat it for the older keys of a backup that is continued, the newest first.",
         HelpName = "FILE",
     };
@@ -64,18 +64,6 @@ internal sealed class BackupCommand(GlobalOptions globals)
         if (isChanged && !isDryRun)
             await daemon.SaveAsync(change, cancellation);
         Show(screen, change, isDryRun);
-        if (
-            globals.Context.IsRoot
-            && !isDryRun
-            && change is { IsNewJob: true, Destination.Path: { } top }
-            && !StoreProtection.IsProtected(change.Destination)
-            && DaemonFacade.IsOpen(top)
-        )
-            screen.Note(
-                Printable.Text(
-                    $"warning: users can reach {top}, and overwrite the copies of their files; close it with 'chmod 700'"
-                )
-            );
         var run = RequestForms.Request(CommandNames.Run, change.Job.Name).With("dry-run", isDryRun);
         if (isDryRun)
             return isChanged ? (int)ExitCode.Done : await globals.SendAsync(parse, run, cancellation);

@@ -63,6 +63,7 @@ internal sealed class SyncSteps(
         if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
             request = request with { Noted = [.. request.Noted, reduced] };
         await InheritedSnapshot.NoteAsync(state, request, pair, cancellation);
+        await new OpenDestination(state, request, pair).CloseAsync(cancellation);
         if (pair is not null && request.Destination.GetCapability<IRepository>() is { } repository)
             await TrustRowsAsync(repository, pair, cancellation);
         request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };
@@ -273,6 +274,8 @@ internal sealed class SyncSteps(
             else if (findings.Any(one => one.Code == Finding.Repository))
                 run = run.Incomplete("files of the repository are damaged or missing");
         }
+        if (await new OpenDestination(state, request, pair).CheckAsync(cancellation) is { } open)
+            findings = [.. findings, open];
         // A stored plan is applied without a new scan, so it resolves no earlier finding.
         await ReportAsync(plan is null ? Scope.Of([]) : request.Scope, findings, cancellation);
         return run;

@@ -138,24 +138,33 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_empty_disk_is_closed_to_users_and_any_other_gets_a_warning(bool isEmpty)
+    [InlineData("[lab]", "mkdir copy/lost+found", "700", false)]
+    [InlineData("[lab]", "mkdir copy/films", "755", true)]
+    [InlineData("[lab]", "mkdir copy/films; chmod 750 .", "755", false)]
+    [InlineData("[lab]", "mkdir copy/films; chmod 700 .; setfacl -m u:7001:x .", "755", true)]
+    [InlineData("[lab]", "chown 7001 copy", "700", true)]
+    [InlineData("lab", ":", "755", true)]
+    [InlineData("lab", "chown 0 lab/file", "755", false)]
+    public async Task An_empty_disk_is_closed_to_users_and_any_other_gets_a_warning(
+        string from,
+        string change,
+        string mode,
+        bool warns
+    )
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, whose copies have other owners");
-        File.Delete(_lab.ConfigFile);
         _lab.Write("file", "saved");
         Shell.Run(
-            "chmod 755 \"$1\" \"$2\"; mkdir \"$2/$3\"",
+            $"cd \"$1\"; sed -i 's/from: lab/from: {from}/' \"$2\"; chmod 755 . lab copy; chown 7001 lab/file; {change}",
             _lab.Directory,
-            _lab.Copy(""),
-            isEmpty ? "lost+found" : "films"
+            _lab.ConfigFile
         );
 
-        var answer = (await _lab.RunAsync("backup", _lab.Source(""), _lab.Copy(""))).Ended(0);
+        (await _lab.RunAsync("run")).Ended(0);
 
-        Assert.Equal(isEmpty ? "700\n" : "755\n", Shell.Run("stat -c %a \"$1\"", _lab.Copy("")));
-        Assert.Equal(!isEmpty, (answer.Output + answer.Error).Contains("chmod 700", StringComparison.Ordinal));
+        var findings = (await _lab.RunAsync("findings")).Output;
+        Assert.Equal($"{mode}\n", Shell.Run("stat -c %a \"$1\"", _lab.Copy("")));
+        Assert.Equal(warns, findings.Contains("users can reach", StringComparison.Ordinal));
     }
 
     private async Task<string> RunAsync(int? code, string file, string content, params string[] arguments)
