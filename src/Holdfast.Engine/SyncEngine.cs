@@ -118,7 +118,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             row.GoneAt > 0
             || (
                 request is { Question: not null, Source: { } source }
-                && await LinkedNames.LookAsync(source, row.Path, token) is { IsDirectory: false }
+                && await source.LookAsync(row.Path, token) is { IsDirectory: false }
             );
     }
 

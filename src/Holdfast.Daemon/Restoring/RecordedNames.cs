@@ -257,8 +257,11 @@ internal sealed class RecordedNames
             last.Named is { } was
             && all is not null
             && all.Inherited.GetValueOrDefault(was.Account) != was.Name
-            && !all.Names.Any(one =>
-                one.Value == was.Name && one.Key.IsGroup == was.Account.IsGroup && !all.Former.ContainsKey(one.Key)
+            && (
+                all.Reused.GetValueOrDefault(was.Account) == was.Name
+                || !all.Names.Any(one =>
+                    one.Value == was.Name && one.Key.IsGroup == was.Account.IsGroup && !all.Former.ContainsKey(one.Key)
+                )
             );
         if (hasEnded)
             names[^1] = (last.Since, last.Named with { IsFormer = true });

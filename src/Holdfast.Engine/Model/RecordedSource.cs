@@ -19,6 +19,9 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
     public ImmutableDictionary<AccountId, string> Inherited { get; init; } =
         ImmutableDictionary<AccountId, string>.Empty;
 
+    /// <summary>The names that numbers had until they were given to other persons, with no run in between.</summary>
+    public ImmutableDictionary<AccountId, string> Reused { get; init; } = ImmutableDictionary<AccountId, string>.Empty;
+
     /// <summary>The name of a list of sources, in the order of <see cref="Location"/>; null for a single one.</summary>
     public string? List { get; init; }
 
@@ -61,6 +64,7 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         && AreEqual(Names, other.Names)
         && AreEqual(Former, other.Former)
         && AreEqual(Inherited, other.Inherited)
+        && AreEqual(Reused, other.Reused)
         && AreEqual(Above, other.Above)
         && AreEqual(Targets, other.Targets)
         && Skipped.SetEquals(other.Skipped)

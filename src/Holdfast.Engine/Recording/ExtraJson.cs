@@ -15,6 +15,7 @@ public static class ExtraJson
     private const string AnyName = "- ?*";
     private const string Former = "former_";
     private const string Inherited = "inherited_";
+    private const string Reused = "reused_";
 
     private static readonly JsonEncodedText Attributes = JsonEncodedText.Encode("xattrs");
 
@@ -56,6 +57,8 @@ public static class ExtraJson
                 WriteAccounts(writer, Former, names.Former);
             if (!names.Inherited.IsEmpty)
                 WriteAccounts(writer, Inherited, names.Inherited);
+            if (!names.Reused.IsEmpty)
+                WriteAccounts(writer, Reused, names.Reused);
             if (!names.Above.IsEmpty)
                 WriteAbove(writer, names.Above);
             if (!names.Targets.IsEmpty)
@@ -244,7 +247,8 @@ public static class ExtraJson
         var (above, list) = (ImmutableDictionary<string, FilePermissions>.Empty, default(string));
         var targets = ImmutableDictionary.CreateBuilder<string, string>();
         var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
-        var (former, inherited) = (
+        var (former, inherited, reused) = (
+            ImmutableDictionary.CreateBuilder<AccountId, string>(),
             ImmutableDictionary.CreateBuilder<AccountId, string>(),
             ImmutableDictionary.CreateBuilder<AccountId, string>()
         );
@@ -292,6 +296,8 @@ public static class ExtraJson
                 Former + "groups" => (former, true),
                 Inherited + "users" => (inherited, false),
                 Inherited + "groups" => (inherited, true),
+                Reused + "users" => (reused, false),
+                Reused + "groups" => (reused, true),
                 _ => throw Unknown(ref reader),
             };
             ReadStart(ref reader);
@@ -306,6 +312,7 @@ public static class ExtraJson
         {
             Former = former.ToImmutable(),
             Inherited = inherited.ToImmutable(),
+            Reused = reused.ToImmutable(),
             List = list,
             Above = above,
             Targets = targets.ToImmutable(),

@@ -18,19 +18,18 @@ public sealed class TopRecorder
     private readonly string _location;
     private readonly string? _list;
     private readonly Selection? _selection;
-    private readonly HashSet<AccountId> _seen = [];
-    private readonly HashSet<AccountId> _asked = [];
+    private readonly AccountNames? _names;
     private readonly bool _isFull;
     private readonly bool _listsOwners;
     private ImmutableDictionary<string, FilePermissions>? _above;
     private bool _hasEarlierRows;
     private bool _hasLooked;
-    private bool? _isSuccessor;
 
     private TopRecorder(IStateDb state, SyncPair pair, IStore source, Selection selection, bool isFull)
     {
         (_state, _pair, _location, _isFull) = (state, pair, source.Facts.Location, isFull);
         (_accounts, _listsOwners) = (source.GetCapability<IAccountStore>(), source.Facts.ListsOwners);
+        _names = _accounts is null ? null : new AccountNames(state, pair, source, _accounts);
         _list = SourceList.Is(source.Facts.Name) ? source.Facts.Name : null;
         _selection = selection.Equals(Selection.All) ? null : selection;
         (_source, _hasEarlierRows) = (source, pair.Entries > 0);
@@ -78,7 +77,7 @@ public sealed class TopRecorder
         foreach (var row in changes.Select(change => change.Entry).OfType<BaselineEntry>().Concat(announced))
             See(row);
         var at = changes.FindLastIndex(change => change is { Path.IsRoot: true, Entry: not null, IsGoneOnly: false });
-        if (at < 0 && (_hasLooked || changes.Count == 0) && _seen.IsSubsetOf(_asked))
+        if (at < 0 && (_hasLooked || changes.Count == 0) && _names is not { HasNew: true })
             return;
         _hasLooked = true;
         var stored = await _state.Baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
@@ -129,10 +128,9 @@ public sealed class TopRecorder
 
     private async ValueTask<RecordedSource> DescribeAsync(RecordedSource? known, CancellationToken cancellation)
     {
-        _isSuccessor ??= await _state.Catalogs.FindAsync(_pair, cancellation) is { IsUnconfirmed: true };
         _above ??= ReadAbove(known);
         known ??= new RecordedSource(_location, ImmutableDictionary<AccountId, string>.Empty);
-        return (_accounts is null ? known : LookUp(_accounts, known)) with
+        return (_names is null ? known : await _names.LookUpAsync(known, _isFull, cancellation)) with
         {
             Location = _location,
             List = _list,
@@ -165,70 +163,10 @@ public sealed class TopRecorder
             .Where(one => one.Access is not { Owner: 0, Group: 0, Mode: Modes.O755, AccessList: [] })
             .DistinctBy(one => one.Path)
             .ToImmutableDictionary(one => one.Path, one => one.Access);
-        _seen.UnionWith(
-            above.Values.SelectMany(access =>
-                RecordedSource.In(access.Owner, access.Group, Xattrs.With(access.AccessList))
-            )
-        );
+        foreach (var access in above.Values)
+            _names?.See(access.Owner, access.Group, Xattrs.With(access.AccessList));
         return above;
     }
 
-    private void See(BaselineEntry row)
-    {
-        if (_accounts is null)
-            return;
-        if (row.Extra is { Xattrs.ContainsAcl: true } extra)
-            _seen.UnionWith(RecordedSource.In(row.Source.Uid, row.Source.Gid, extra.Xattrs));
-        _seen.Add(new AccountId(false, row.Source.Uid));
-        _seen.Add(new AccountId(true, row.Source.Gid));
-    }
-
-    // A number keeps its last name when the account is deleted, or the name service is away.
-    // One that never had any gets an empty name, so that full runs look it up again.
-    private RecordedSource LookUp(IAccountStore accounts, RecordedSource known)
-    {
-        var (names, former, inherited) = (
-            known.Names.ToBuilder(),
-            known.Former.ToBuilder(),
-            known.Inherited.ToBuilder()
-        );
-        List<AccountId> wanted = [.. _isFull ? _seen.Concat(names.Keys) : _seen];
-        for (var i = 0; i < wanted.Count; i++)
-        {
-            var account = wanted[i];
-            var earlier = names[account] = names.GetValueOrDefault(account, "");
-            try
-            {
-                if (!_asked.Add(account))
-                    continue;
-                var name = accounts.NameOf(account.Id, account.IsGroup);
-                names[account] = name ?? earlier;
-                if (name == inherited.GetValueOrDefault(account, ""))
-                    inherited.Remove(account);
-                if (earlier.Length > 0 && earlier != name)
-                {
-                    if (_isSuccessor == true && !former.ContainsKey(account))
-                        inherited[account] = earlier;
-                    else if (inherited.GetValueOrDefault(account) != earlier)
-                        former[account] = earlier;
-                    // This tells an account that got another number from one that was renamed or deleted.
-                    if (accounts.IdOf(earlier, account.IsGroup) is { } id)
-                        wanted.Add(account with { Id = id });
-                }
-                if (name is not null)
-                    former.Remove(account);
-            }
-            catch (IOException)
-            {
-                // The files are saved all the same. Without a name, a restore gives them their number.
-            }
-        }
-
-        return known with
-        {
-            Names = names.ToImmutable(),
-            Former = former.ToImmutable(),
-            Inherited = inherited.ToImmutable(),
-        };
-    }
+    private void See(BaselineEntry row) => _names?.See(row.Source.Uid, row.Source.Gid, row.Extra?.Xattrs);
 }

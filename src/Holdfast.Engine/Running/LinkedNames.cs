@@ -54,7 +54,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         var files = new List<Entry>();
         foreach (var item in items.Where(item => !item.Deep && !item.Path.IsRoot))
         {
-            if (await LookAsync(source, item.Path, cancellation) is { IsDirectory: false, Links: > 1 } file)
+            if (await source.LookAsync(item.Path, cancellation) is { IsDirectory: false, Links: > 1 } file)
                 files.Add(file);
         }
         if (Scope.Of(items.Where(item => item.Deep)) is { Items.Count: > 0 } directories)
@@ -81,7 +81,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
             if (_linked.Count == MaxKept) _linked.Clear();
             var names = (await state.Baselines.NamesAsync(pair, row.Source.Inode, cancellation)).Where(name => name.Destination.Inode == copy.Inode).ToArray();
             linked = ([], names.Length);
-            foreach (var name in names) linked.Files.Add(await LookAsync(request.Source!, name.Path, cancellation) is { } found ? Number(found) : Gone);
+            foreach (var name in names) linked.Files.Add(await request.Source!.LookAsync(name.Path, cancellation) is { } found ? Number(found) : Gone);
             _linked[copy.Inode] = linked;
         }
         var hasOthers = linked.Files.Any(file => file != Gone && file != Number(source));
@@ -133,7 +133,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         foreach (var row in await state.Baselines.NamesAsync(pair, source.Inode, cancellation))
         {
             if (row.Path == replacement.Path || row.Destination.Inode != copy.Inode || row.Source.Ctime != source.Ctime || fileSystems.KeyOf(row.Path) != fileSystems.KeyOf(source.Path)) continue;
-            if (await LookAsync(request.Source!, row.Path, cancellation) is not { } name || await LookAsync(request.Destination, row.Path, cancellation) is not { } there) continue;
+            if (await request.Source!.LookAsync(row.Path, cancellation) is not { } name || await request.Destination.LookAsync(row.Path, cancellation) is not { } there) continue;
             if (differ.Next(row, name, there).Change is not null) continue;
             operations.Add(replacement with { Kind = OperationKind.Link, Path = row.Path, From = replacement.Path, Source = name, Destination = there, Baseline = row, CompareContent = false, Reason = "another name of the same file" });
         }
@@ -142,9 +142,9 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
 
     private async ValueTask<bool> IsAgreedAsync(BaselineEntry known, Entry file, bool asItIs, CancellationToken cancellation)
     {
-        if (known.IsDamaged || await LookAsync(request.Source!, known.Path, cancellation) is not { } there || there.Inode != file.Inode) return false;
+        if (known.IsDamaged || await request.Source!.LookAsync(known.Path, cancellation) is not { } there || there.Inode != file.Inode) return false;
         if (asItIs && !await IsAsAgreedAsync(known, file, cancellation)) return false;
-        return await LookAsync(request.Destination, known.Path, cancellation) is { IsFile: true } copy
+        return await request.Destination.LookAsync(known.Path, cancellation) is { IsFile: true } copy
             && copy.Inode == known.Destination.Inode && copy.Mtime == known.Destination.Mtime && copy.Size == known.Size;
     }
 
@@ -155,12 +155,5 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         if (known.Hash is not { } agreed) return false;
         try { return agreed.Equals((await ContentComparer.HashAsync(request.Source!, file, agreed.Kind, request.Progress, cancellation)).Hash); }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return false; }
-    }
-
-    /// <summary>Reads an entry; null also when it cannot be read, because the operation that needs it reports the error.</summary>
-    internal static async ValueTask<Entry?> LookAsync(IStore store, TreePath path, CancellationToken cancellation)
-    {
-        try { return await store.StatAsync(path, cancellation); }
-        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return null; }
     }
 }

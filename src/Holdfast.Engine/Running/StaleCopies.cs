@@ -151,7 +151,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         {
             var parent = _vanished.TryGetValue(path.Parent, out var above)
                 ? above.AsSaved()
-                : await LinkedNames.LookAsync(request.Source!, path.Parent, cancellation);
+                : await request.Source!.LookAsync(path.Parent, cancellation);
             if (
                 parent is not { IsDirectory: true }
                 || parent.Uid == known.Source.Uid
@@ -211,7 +211,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             .Where(row => row is { IsDirectory: true, Source.Uid: not 0, Destination.Uid: not 0 });
         await foreach (var row in owned)
         {
-            if (await LinkedNames.LookAsync(request.Source!, row.Path, cancellation) is null)
+            if (await request.Source!.LookAsync(row.Path, cancellation) is null)
             {
                 _vanished[row.Path] = row;
             }
@@ -391,7 +391,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
 
     private static async ValueTask<Entry?> LookAsync(IStore store, TreePath path, CancellationToken cancellation)
     {
-        var entry = await LinkedNames.LookAsync(store, path, cancellation);
+        var entry = await store.LookAsync(path, cancellation);
         if (entry is null || !store.Facts.Fidelity.Xattrs || store.GetCapability<IMetadataStore>() is not { } metadata)
         {
             return entry;

@@ -151,7 +151,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         foreach (var facts in request.Joined?.Available ?? (request.Source is { } only ? [only.Facts] : []))
         {
             if (facts.Kind == "local" && !facts.FileSystemId.StartsWith("dev:", StringComparison.Ordinal)
-                && await LinkedNames.LookAsync(request.Source!, request.Joined is null ? TreePath.Root : TreePath.From(facts.Name), cancellation) is { } top)
+                && await request.Source!.LookAsync(request.Joined is null ? TreePath.Root : TreePath.From(facts.Name), cancellation) is { } top)
                 tops.Add(new SourceTop(facts.FileSystemId.Split('+')[0], top.Inode));
         }
         return tops;

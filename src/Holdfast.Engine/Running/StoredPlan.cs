@@ -110,7 +110,7 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
         var directories = new List<Operation>();
         foreach (var path in files.Select(file => file.Parent).Distinct())
         {
-            if (await LinkedNames.LookAsync(request.Source!, path, cancellation) is not { IsDirectory: true } source || await LinkedNames.LookAsync(request.Destination, path, cancellation) is not { IsDirectory: true } there) continue;
+            if (await request.Source!.LookAsync(path, cancellation) is not { IsDirectory: true } source || await request.Destination.LookAsync(path, cancellation) is not { IsDirectory: true } there) continue;
             if (MetadataDiff.WhenTouched(source, there, request.CommonFidelity) is var parts and not MetadataParts.None)
                 directories.Add(new Operation { Kind = OperationKind.FinishDirectory, Path = path, Source = source, Destination = there, Metadata = Metadata.Of(source, parts), Reason = MetadataDiff.Describe(parts) });
         }

@@ -633,6 +633,37 @@ public sealed class MetadataRestoreTests
     }
 
     [Theory]
+    [InlineData(null, "chown -R 4002 home", true)]
+    [InlineData(null, "cp -a home new; rm -r home; mv new home; chown -R 4002 home", true)]
+    [InlineData(null, "mkdir new; cp -p home/.profile new; rm -r home; mv new home; chown -R 4002 home", false)]
+    [InlineData("ada-m", "mv home old; mkdir home; chown 4002 home", false)]
+    public async Task A_name_that_has_another_number_at_the_next_run_keeps_its_past_only_if_it_kept_its_files(
+        string? renamed,
+        string change,
+        bool follows
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture(isLocal: true);
+        lab.Shell("data", "mkdir home; echo x | tee gone home/notes home/.profile; chown -R 4001 home gone");
+        lab.Accounts[4001] = "ada";
+        await lab.BackUpAsync();
+        lab.Accounts.Clear();
+        lab.Accounts[4002] = "ada";
+        if (renamed is not null)
+            lab.Accounts[4001] = renamed;
+        lab.Shell("data", $"rm gone; {change}");
+        await lab.BackUpAsync();
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+
+        await lab.RestoreAsync("back");
+
+        Assert.Equal("4002", lab.Shell("back", "stat -c %u home"));
+        Assert.Equal(follows, lab.Shell("back", "stat -c %u gone") == "4002");
+    }
+
+    [Theory]
     [InlineData(901, "vmail", null, "901")]
     [InlineData(901, "vmail", "ftp", "2050561058")]
     [InlineData(48002, null, "ann", "2000048002")]
