@@ -176,12 +176,6 @@ internal sealed record RetentionPlan(
             size = 0;
         var versions = Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file;
         var verdicts = Planner.Plan(versions, exists: current is not null, size);
-        // It undoes the last change, which may yet turn out to be a part of a mass change.
-        if (
-            verdicts[^1] is { Code: RetentionReason.NoRule, Version.WasDeleted: false } newest
-            && Now.Seconds - newest.Version.Span.Steady < Questions.Together.TotalSeconds
-        )
-            verdicts = [.. verdicts.SkipLast(1), newest.With(RetentionReason.Dispensable)];
         if (
             current is { GoneAt: 0 }
             && verdicts.FirstOrDefault(one => one.Code == RetentionReason.BeforeCollapse) is { } good

@@ -139,6 +139,7 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var rules = RetentionPlan.RulesToRecord(config, job, store.Facts.Name);
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
+            IsWatched = config.Watches(job),
             Bursts = [.. RetentionPlanner.FindBursts(newestFirst, now.Clock)],
             Moments = await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation),
         };

@@ -18,6 +18,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     private static readonly KeepRules WholeDays = new() { Daily = 30 };
     private readonly Dictionary<long, (long Now, long[] Ends, long[] Whole)> _views = [];
 
+    /// <summary>For how long a change may yet turn out to be a part of a mass change. What undoes it stays meanwhile.</summary>
+    public static TimeSpan Grace => TimeSpan.FromSeconds(Hour);
+
+    /// <summary>Whether the job saves changes as they come, and so sees a mass change in several snapshots.</summary>
+    public bool IsWatched { get; init; }
+
     /// <summary>Whether the versions are in a trash with limits, and not those of a backup.</summary>
     public bool IsTrash { get; init; }
 
@@ -116,6 +122,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             version switch
             {
                 _ when intact.Contains(i) => RetentionReason.BeforeCollapse,
+                { Was.IsDirectory: false, WasDeleted: false }
+                    when !keeps[i] && i == versions.Count - 1 && IsInGrace(version.Span) => RetentionReason.Dispensable,
                 { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
                 _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
                 { Was.IsFile: true, Span: { From: > 0 } span }
@@ -161,6 +169,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             var (seconds, _, whole) = View(span);
             if (rules.MayThin && span.Until <= seconds - Hour)
                 keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
+            keeps[i] |= IsWatched && IsInGrace(span);
         }
         foreach (var i in FindWithDeletedFiles(snapshots, spans))
             keeps[i] = true;
@@ -241,6 +250,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
 
     /// <summary>Whether a version is an earlier content of a file, and not its last one.</summary>
     public static bool IsReplacedFile(TrashedVersion version) => version is { WasDeleted: false, Was.IsFile: true };
+
+    private bool IsInGrace(VersionSpan span) => now.Seconds - span.Steady < Grace.TotalSeconds;
 
     private bool KeepsDeleted(VersionSpan last) =>
         rules.Deleted is not { } time || last.Until > View(last).Now - (long)time.TotalSeconds;

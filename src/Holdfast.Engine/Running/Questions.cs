@@ -1,6 +1,7 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 
 namespace Holdfast.Engine.Running;
 
@@ -20,7 +21,7 @@ public sealed record Question(RunRecord First, RunRecord Latest)
 public static class Questions
 {
     /// <summary>How long the changes of a watching job add up. A mass change may take a while, and is then seen in parts.</summary>
-    public static readonly TimeSpan Together = TimeSpan.FromHours(1);
+    public static readonly TimeSpan Together = RetentionPlanner.Grace;
 
     /// <summary>Whether a version was in place when the change began that a run asks about. A watching job asks about the last hour.</summary>
     /// <remarks>Runs can share a second, and a clock can go back between them.</remarks>

@@ -76,6 +76,21 @@ public sealed class RetentionPlannerTests
         Assert.Equal([false, true, false, true, true], planner.PlanSnapshots(snapshots, [.. versions.Select(one => one.Version.Span)]));
     }
 
+    [Theory]
+    [InlineData(true, "a B C D")]
+    [InlineData(false, "a b C D")]
+    public void A_watching_job_keeps_the_snapshots_of_the_last_hour_whatever_its_rules_say(bool isWatched, string expected)
+    {
+        VersionSpan[] spans = [Span("2026-11-21 08:00", "2026-11-21 09:00"), Span("2026-11-21 09:00", "2026-11-21 11:00"), Span("2026-11-21 11:00", "2026-11-21 11:01")];
+        var now = At(DateTimeOffset.FromUnixTimeSeconds(Seconds("2026-11-21 11:45")));
+        var planner = new RetentionPlanner(new KeepRules { Last = 1 }, now, TimeZoneInfo.Utc) { IsWatched = isWatched };
+        Snapshot[] snapshots = [.. Enumerable.Range(1, 4).Select(n => new Snapshot { Number = n, Run = "run", Time = Now, IsComplete = true })];
+
+        var keeps = planner.PlanSnapshots(snapshots, spans);
+
+        Assert.Equal(expected, string.Join(' ', keeps.Select((keep, i) => ((char)((keep ? 'A' : 'a') + i)).ToString())));
+    }
+
     [Fact]
     public void What_a_repair_has_displaced_does_not_use_up_the_last_versions()
     {
