@@ -11,6 +11,7 @@ internal static class JobSchedule
     private const int RunsRead = 100;
     private static readonly TimeSpan CheckCopies = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(1);
+    private static readonly RunPace ServerPace = new(TimeSpan.FromSeconds(30), Burst: 20);
 
     public static IReadOnlyList<ScheduledJob> Of(HoldfastConfig config) => [.. config.Jobs.Select(job => Of(config, job))];
 
@@ -50,7 +51,7 @@ internal static class JobSchedule
         Rescan = job.Rescan,
         Settle = job.Settle,
         LongestWait = job.CopiesFiles ? job.Every ?? DefaultWait : null,
-        Repositories = [.. job.To.Where(store => config.FindStore(store)?.Repository is not null)],
+        Paces = PacesOf(config, job),
         RemoteStores = [.. job.To.Where(store => config.FindStore(store) is { IsRemote: true })],
         // With cron and without watching, the fixed times are the only ones.
         AtStart = !job.IsReadOnly && (job.Cron is null || config.Watches(job)),
@@ -60,6 +61,19 @@ internal static class JobSchedule
         Mutates = job.IsReadOnly ? [] : [.. JobRequests.DestinationsOf(job).Union(job.To, StringComparer.Ordinal)],
         Reads = job.KindInfo.Effect is JobEffect.ReplicatesShares or JobEffect.DistributesSets ? [] : job.IsReadOnly ? [.. SourceList.StoresOf(job.From ?? job.Store), .. job.To] : job.Sources,
     };
+
+    // Each run leaves files in a repository, and sends requests to a server. Only backups wait for the latter:
+    // other jobs also bring data to safety from machines that are about to vanish.
+    private static Dictionary<string, RunPace> PacesOf(HoldfastConfig config, JobConfig job)
+    {
+        var paces = new Dictionary<string, RunPace>();
+        foreach (var store in job.To.Where(_ => job.CopiesFiles).Select(config.FindStore).OfType<StoreConfig>())
+        {
+            if (store.Repository is not null) paces[store.Name] = new RunPace(job.Every ?? DefaultWait, Burst: 1);
+            else if (store.IsRemote && job.Kind == JobKind.Backup && !(job.Every < ServerPace.Interval)) paces[store.Name] = ServerPace;
+        }
+        return paces;
+    }
 
     // Each store of a list has its own watcher, so that one which is away does not hide the changes of the others.
     private static string[] WatchesOf(JobConfig job) =>

@@ -11,6 +11,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     private readonly HashSet<string> _succeeded = new(StringComparer.Ordinal);
     private readonly ChangingFiles? _changing = job.LongestWait is { } longest
         ? ChangingFiles.OfJob(longest, job.RemoteStores.Contains(destination, StringComparer.Ordinal)) : null;
+    private readonly RunPace? _pace = job.Paces.GetValueOrDefault(destination ?? "");
+    private DateTimeOffset? _changesFrom;
     private Scope? _afterScope;
     private DateTimeOffset? _afterReady;
     private (DateTimeOffset From, DateTimeOffset? Next)? _cron;
@@ -103,6 +105,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (_afterReady > now) _afterReady = now;
         if (LastStart > now) LastStart = now;
         if (LastEnd > now) LastEnd = now;
+        if (_changesFrom > now + _pace?.Interval) _changesFrom = now + _pace?.Interval;
         _changing?.TurnBack(now);
         if (Changes?.Last > now) Changes = Changes with { First = Changes.First < now ? Changes.First : now, Last = now };
     }
@@ -192,6 +195,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
         if (end is { WasCancelled: true }) end = null;
         (Running, LastStart, LastEnd, _lastTrigger, _wasCancelled) = (null, run.Since, now, run.Start.Trigger, end is null);
+        _changesFrom = _pace?.After(_changesFrom, run.Since);
         if (end is not null)
         {
             _lastEnd = end;
@@ -323,7 +327,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         Waiting = isHeld || _awaits is not null ? null : _changing?.NextDue,
         Retry = isHeld || _awaits is not null || _retry is not { } retry ? null : (retry.At, retry.Scope.IsAll),
         AfterReady = _afterReady,
-        ChangesFrom = job.Repositories.Contains(destination, StringComparer.Ordinal) ? LastStart + job.LongestWait : null,
+        ChangesFrom = _changesFrom,
         NotBefore = NotBefore,
     };
 

@@ -35,8 +35,8 @@ internal sealed record ScheduledJob
     /// <summary>Destinations on servers. They get a file that keeps changing once per <see cref="LongestWait"/>.</summary>
     public IReadOnlyList<string> RemoteStores { get; init; } = [];
 
-    /// <summary>Destinations in which each run makes files. Changes start one there once per <see cref="LongestWait"/>.</summary>
-    public IReadOnlyList<string> Repositories { get; init; } = [];
+    /// <summary>How often changes start a run to the destinations in which each run has a cost.</summary>
+    public IReadOnlyDictionary<string, RunPace> Paces { get; init; } = new Dictionary<string, RunPace>();
 
     /// <summary>When it may start by itself.</summary>
     public TimeWindows Windows { get; init; } = new([], TimeZoneInfo.Utc);
