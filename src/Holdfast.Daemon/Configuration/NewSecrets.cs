@@ -24,7 +24,7 @@ internal sealed class NewSecrets(string stateDirectory)
     {
         var (stem, extension) = (Path.GetFileNameWithoutExtension(name), Path.GetExtension(name));
         var file = Path.Combine(Directory, name);
-        for (var number = 2; Path.Exists(file); number++)
+        for (var number = 2; Path.Exists(file) || _texts.ContainsKey(file); number++)
             file = Path.Combine(Directory, $"{stem}-{number}{extension}");
         _texts[file] = text;
         return file;

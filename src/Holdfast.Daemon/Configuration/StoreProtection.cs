@@ -10,6 +10,8 @@ namespace Holdfast.Daemon.Configuration;
 internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
 {
     private const string KeyOption = " --key sheet.txt";
+    private const string SheetTitle = "Holdfast recovery sheet";
+    private const int MaxSheetBytes = 64 << 10;
 
     /// <summary>The protection of a new destination; null for none.</summary>
     /// <param name="store">The destination.</param>
@@ -26,12 +28,37 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     )
     {
         if (request.KeyFiles.Count > 0)
-            return new(FieldOf([.. request.KeyFiles.Select(own => $"file:{own}")], request.HasPlainNames), null);
+        {
+            // People delete a sheet, or take it away, once they have used it.
+            var files = request.KeyFiles.Select(own =>
+                ReadSheet(own) is { } sheet ? secrets.Add($"{store.Name}.key", sheet) : own
+            );
+            return new(FieldOf([.. files.Select(own => $"file:{own}")], request.HasPlainNames), null);
+        }
         if (!(request.Encrypts ?? store.IsRemote))
             return null;
         var text = SheetOf(EncryptionKey.Create(RandomNumberGenerator.Fill), fields, location);
         var file = secrets.Add($"{store.Name}.key", text);
         return new(FieldOf([$"file:{file}"]), new RecoverySheet(file, text));
+    }
+
+    /// <summary>The text of a recovery sheet; null for any other file, and for one that cannot be read.</summary>
+    public static string? ReadSheet(string file)
+    {
+        try
+        {
+            return
+                new FileInfo(file).Length is > 0 and <= MaxSheetBytes
+                && File.ReadAllText(file) is var text
+                && text.Contains(SheetTitle, StringComparison.Ordinal)
+                ? text
+                : null;
+        }
+        // Reading it as a key reports that.
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Whether only the owner of a secret can read a store.</summary>
@@ -62,7 +89,7 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     public static string SheetOf(EncryptionKey key, IReadOnlyList<(string Name, string Value)> fields, string? location)
     {
         var text = $"""
-            Holdfast recovery sheet for the backup of {Environment.MachineName}
+            {SheetTitle} for the backup of {Environment.MachineName}
             Nobody can restore the backup without it. Keep it secret, and away from that machine.
 
             The backup is here:

@@ -154,7 +154,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             );
         var keys = store.Encrypt?.Keys ?? [];
         if (
-            request.KeyFiles.FirstOrDefault(file => !keys.Contains(new Secret(SecretPlace.File, file))) is { } key
+            request.KeyFiles.FirstOrDefault(file => !keys.Any(known => IsSameKey(known, file))) is { } key
             && !(keys is [var only] && request.KeyFiles.Count == 1 && TryAddLost(only, () => File.ReadAllText(key)))
         )
             throw new JobException(
@@ -169,6 +169,10 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 $"the job '{job.Name}' writes to the store '{store.Name}', and is no backup; choose another destination"
             );
     }
+
+    private static bool IsSameKey(Secret known, string file) =>
+        known is { Place: SecretPlace.File, Value: var own }
+        && (own == file || (StoreProtection.ReadSheet(file) is { } sheet && sheet == StoreProtection.ReadSheet(own)));
 
     // A restored configuration names files that were lost with the state directory.
     private bool TryAddLost(Secret? secret, Func<string> read)

@@ -69,6 +69,21 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_that_is_continued_with_its_recovery_sheet_does_not_need_that_again()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        File.Move(Directory.GetFiles(Secrets).Single(), At("sheet"));
+        LoseSettings();
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("sheet"));
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("sheet"));
+
+        File.Delete(At("sheet"));
+
+        await SucceedAsync("verify", "--read");
+        Assert.Single(Directory.GetFiles(Secrets));
+    }
+
+    [Fact]
     public async Task A_backup_that_is_continued_keeps_its_keys_filters_and_rules()
     {
         const string Rules = "keep: { days: 90, monthly: 12 }, filters: [\"- *.tmp\"]";
