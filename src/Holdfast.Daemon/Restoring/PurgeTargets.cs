@@ -1,3 +1,4 @@
+using System.Text;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -31,6 +32,7 @@ internal sealed class PurgeTargets(
             return [new PurgeTarget(path.Store, path)];
         var found = names.Of(path).Concat(names.Below(path).Select(inner => inner.Name)).SelectMany(CopiesOf).ToList();
         found.AddRange(await FindFormerAsync(path, [.. found.Select(one => one.Store)], cancellation));
+        found.AddRange(await FindForeignAsync(SavedNames.InStore(path), cancellation));
         foreach (var place in names.PlacesOf(path).Union([SavedNames.InStore(path)]).Where(one => !one.Path.IsRoot))
             found.AddRange(await FindRemovedAsync(place, cancellation));
         for (var i = 0; i < found.Count; i++)
@@ -49,6 +51,45 @@ internal sealed class PurgeTargets(
             .Select(place => new PurgeTarget(place.Store, place, IsTrash: true));
         return [.. found, .. sources.DefaultIfEmpty(new PurgeTarget(path.Store, path))];
     }
+
+    // Other programs make snapshots of directories above and below a source, and of several at once.
+    private async Task<List<PurgeTarget>> FindForeignAsync(StorePath place, CancellationToken cancellation)
+    {
+        var found = new List<PurgeTarget>();
+        if (config.FindStore(place.Store)?.Path is not { } directory)
+            return found;
+        var wanted = SourceList.Join(FromRoot(directory), place.Path);
+        foreach (var store in config.Stores.Where(one => one.Repository is not null).Select(one => one.Name))
+        {
+            foreach (var copy in await state.Versions.CopiesAsync(store, cancellation))
+            {
+                if (
+                    copy is { Source: ['/', ..] paths }
+                    && copy.Destination == store
+                    && Series.HostOf(copy.Pair.Job).Length == 0
+                    && NameIn(paths, wanted) is { } name
+                    && await state
+                        .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(name, true)]), cancellation)
+                        .AnyAsync(cancellation)
+                )
+                    found.Add(new PurgeTarget(store, new StorePath(paths, name)));
+            }
+        }
+        return [.. found.Distinct()];
+    }
+
+    // Names in a snapshot of one directory are relative to it; in any other, to the root.
+    private static TreePath? NameIn(string paths, TreePath wanted)
+    {
+        var tops = paths.Split(",/").Select(FromRoot).ToList();
+        if (tops is [var only] && (only.IsRoot || wanted.IsBelow(only)))
+            return TreePath.Trusted(wanted.Bytes[only.Bytes.Length..].TrimStart((byte)'/').ToArray());
+        if (tops is [var inner] && inner.IsBelow(wanted))
+            return TreePath.Root;
+        return tops.Exists(top => top == wanted || top.IsBelow(wanted) || wanted.IsBelow(top)) ? wanted : null;
+    }
+
+    private static TreePath FromRoot(string path) => TreePath.Trusted(Encoding.UTF8.GetBytes(path.Trim('/')));
 
     // Orphans jobs copy a directory to a new path each time that they remove it.
     private async Task<List<PurgeTarget>> FindRemovedAsync(StorePath place, CancellationToken cancellation)

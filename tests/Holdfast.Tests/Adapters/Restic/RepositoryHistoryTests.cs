@@ -184,6 +184,31 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.Equal("of two", Stage.Read("back/config"));
     }
 
+    [Fact]
+    public async Task A_purge_finds_the_file_in_snapshots_that_restic_made_of_other_directories()
+    {
+        foreach (var file in new[] { "data/sub/secret", "data/sub/stays", "two/sub/secret" })
+            Stage.Write(file, $"first of {file}");
+        await _repository.RunAsync("run");
+        await _repository.ResticAsync("backup", _repository.Place("data"), _repository.Place("two"));
+        await _repository.ResticAsync("backup", _repository.Place("data/sub"));
+        await _repository.ResticAsync("backup", _repository.Place("data/sub/secret"));
+        await _repository.ResticAsync("backup", _repository.Place("two"));
+        Stage.Write("data/sub/secret", "second");
+        await _repository.RunAsync("run");
+
+        var plans = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", "data:sub/secret", "--json"));
+        foreach (var plan in plans.Where(row => row.GetProperty("type").GetString() == "run"))
+            await _repository.RunAsync("approve", plan.GetProperty("id").GetString()!);
+
+        var left = (await _repository.ResticAsync("find", "secret", "stays"))
+            .Split('\n')
+            .Where(line => line.StartsWith('/'));
+        var paths = left.Select(line => Path.GetRelativePath(_repository.Place(""), line)).Distinct();
+        Assert.Equal(["data/sub/stays", "two/sub/secret"], paths.Order(StringComparer.Ordinal));
+        await _repository.ResticAsync("check", "--read-data");
+    }
+
     [Theory]
     [InlineData("keep: { last: 1 }", true)]
     [InlineData("keep: { last: 1, deleted: 2d }", false)]
