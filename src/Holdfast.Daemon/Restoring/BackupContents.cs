@@ -14,7 +14,6 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
 {
     private const int Latest = 30;
     private const int MaxSnapshots = 500;
-    private const int SampleSize = 100;
 
     /// <summary>Folders of this machine. One that has most files of a source counts as its new place.</summary>
     public IReadOnlyList<string> Folders { get; init; } = [];
@@ -58,28 +57,21 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         var keep = copy.Kind == "backup" ? (await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Keep : null;
         var isList = SourceList.Is(copy.Source);
         var carried = new CarriedSettings(top?.Extra?.Names?.Settings ?? []);
-        var sources = new List<FoundSource>();
-        foreach (var (at, name) in names.Index())
-        {
-            var path = places.Count == names.Count && places[at].StartsWith('/') ? places[at] : null;
-            if (path is not null && !Directory.Exists(path))
-                path =
-                    await FindMovedAsync(copy.Pair, isList ? TreePath.From(name) : TreePath.Root, cancellation) ?? path;
-            sources.Add(
+        var sources = names.Select(
+            (name, at) =>
                 new FoundSource
                 {
                     Name = name,
-                    Path = path,
+                    Path = places.Count == names.Count && places[at].StartsWith('/') ? places[at] : null,
                     Settings = [.. carried.OfSource(name)],
                 }
-            );
-        }
+        );
         return new FoundJob
         {
             Name = copy.Pair.Job,
             Kind = copy.Kind,
             IsList = isList,
-            Sources = sources,
+            Sources = await new MovedSources(state, copy).FindAsync([.. sources], Folders, cancellation),
             Settings =
             [
                 .. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : []),
@@ -87,24 +79,6 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
             ],
             Schedule = [.. carried.Schedule],
         };
-    }
-
-    private async Task<string?> FindMovedAsync(SyncPair pair, TreePath directory, CancellationToken cancellation)
-    {
-        if (Folders.Count == 0)
-            return null;
-        var sample = await state
-            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(directory, true)]), cancellation)
-            .Where(row => row is { Kind: EntryKind.File, GoneAt: 0, Path.Utf8: not null })
-            .Take(SampleSize)
-            .ToListAsync(cancellation);
-        return Folders.FirstOrDefault(folder => 2 * sample.Count(row => Has(folder, row)) > sample.Count);
-
-        bool Has(string folder, BaselineEntry row) =>
-            new FileInfo(Path.Join(folder, (directory.IsRoot ? row.Path : SourceList.Within(row.Path)).Utf8))
-                is { Exists: true } file
-            && file.Length == row.Size
-            && new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeSeconds() == row.Source.Mtime / 1_000_000_000;
     }
 
     private static IEnumerable<string> SettingsOf(KeepRules? keep, Selection selection, IReadOnlyList<string> listed)

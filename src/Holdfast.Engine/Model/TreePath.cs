@@ -111,6 +111,9 @@ public readonly struct TreePath : IEquatable<TreePath>
         return new TreePath(joined);
     }
 
+    /// <summary>Whether its name, or that of a directory above it, begins with a dot.</summary>
+    public bool IsHidden => Bytes is [(byte)'.', ..] || Bytes.IndexOf("/."u8) >= 0;
+
     /// <summary>The path that this one has if a directory around it, or it itself, gets another path. Others stay.</summary>
     public TreePath Rebase(TreePath from, TreePath to) =>
         from == to ? this

@@ -124,9 +124,5 @@ internal sealed class AccountNames(IStateDb state, SyncPair pair, IStore source,
     // All new homes get copies of the same hidden files.
     private static bool IsSame(BaselineEntry row, Entry now) =>
         (now.Btime != 0 && (row.Source.Inode, row.Btime) == (now.Inode, now.Btime))
-        || (
-            now.IsFile
-            && row.Source.Mtime == now.Mtime
-            && !row.Path.AndAbove().Any(path => path.Name is [(byte)'.', ..])
-        );
+        || (now.IsFile && row.Source.Mtime == now.Mtime && !row.Path.IsHidden);
 }

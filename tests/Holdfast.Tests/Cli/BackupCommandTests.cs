@@ -167,6 +167,41 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal(!isKnown, answer.Error.Contains(Filters, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("anna:new/anna bob:new/bob")]
+    [InlineData("anna:new/bob bob:new/anna")]
+    [InlineData("anna:anna")]
+    [InlineData("carla:new/carla")]
+    public async Task Homes_that_began_with_the_same_files_are_not_mixed_up(string moves)
+    {
+        foreach (var user in new[] { "anna", "bob", "carla" })
+        {
+            foreach (var file in new[] { ".bashrc", ".profile", "README", "RULES", $"{user}.odt" })
+            {
+                Write($"home/{user}/{file}", file);
+                File.SetLastWriteTimeUtc(
+                    At($"home/{user}/{file}"),
+                    new DateTime(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc)
+                );
+            }
+        }
+        await SucceedAsync("backup", "anna", "bob", "../mnt/disk");
+        LoseSettings();
+        Directory.CreateDirectory(At("home/new"));
+        foreach (var user in new[] { "anna", "bob", "carla" })
+            Directory.Move(At($"home/{user}"), At($"home/old-{user}"));
+        var places = moves.Split(' ').Select(move => move.Split(':')).ToList();
+        places.ForEach(move => Directory.Move(At($"home/old-{move[0]}"), At($"home/{move[1]}")));
+
+        await RunAsync(["backup", .. places.Select(move => move[1]), "../mnt/disk"]);
+
+        var stores = Read(Config).Split('\n').Where(line => line.Contains(At("home/"), StringComparison.Ordinal));
+        var found = stores.Select(line =>
+            $"{line.Trim().Split(':')[0]}:{line.Split(At("home/"))[1].TrimEnd(' ', '}')}"
+        );
+        Assert.Equal(moves, string.Join(' ', found));
+    }
+
     [Fact]
     public async Task A_single_source_keeps_its_filters_when_it_is_continued_with_another()
     {

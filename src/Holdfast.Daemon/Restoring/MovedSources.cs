@@ -1,0 +1,73 @@
+using Holdfast.Contracts.Api;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Recognizes the sources of a lost machine by their files, among some folders of this one.</summary>
+/// <param name="state">The records that were read from the catalog.</param>
+/// <param name="copy">The job that saved the sources.</param>
+internal sealed class MovedSources(IStateDb state, RecordedCopy copy)
+{
+    private const int SampleSize = 100;
+
+    /// <summary>The sources, each missing one with the folder that has most of its files. No folder is given twice.</summary>
+    public async Task<List<FoundSource>> FindAsync(
+        List<FoundSource> sources,
+        IReadOnlyList<string> folders,
+        CancellationToken cancellation
+    )
+    {
+        var missing = sources.FindAll(source => source.Path is { } path && !Directory.Exists(path));
+        var free = folders.Where(folder => !sources.Exists(source => source.Path == folder)).ToList();
+        if (missing.Count == 0 || free.Count == 0)
+            return sources;
+        var samples = new Dictionary<string, List<SavedFile>>();
+        foreach (var source in sources)
+            samples[source.Name] = await SampleAsync(source.Name, cancellation);
+        // What several sources have tells none of them from the others.
+        var counts = samples.Values.SelectMany(files => files).CountBy(file => file).ToDictionary();
+        var matches =
+            from source in missing
+            let own = samples[source.Name].FindAll(file => counts[file] == 1)
+            where own.Count > 0
+            from folder in free
+            let share = (double)own.Count(file => file.IsIn(folder)) / own.Count
+            where share > 0.5
+            orderby share descending, Path.GetFileName(folder) == source.Name descending
+            select (source.Name, Folder: folder);
+        var places = new Dictionary<string, string>();
+        foreach (var (name, folder) in matches.Where(one => !places.ContainsValue(one.Folder)))
+            places.TryAdd(name, folder);
+        return sources.ConvertAll(source =>
+            source with
+            {
+                Path = places.GetValueOrDefault(source.Name) ?? source.Path,
+            }
+        );
+    }
+
+    // All homes begin with the same hidden files.
+    private ValueTask<List<SavedFile>> SampleAsync(string source, CancellationToken cancellation)
+    {
+        var top = SourceList.Is(copy.Source) ? TreePath.From(source) : TreePath.Root;
+        return state
+            .Baselines.ReadAsync(copy.Pair, Scope.Of([new ScopeItem(top, true)]), cancellation)
+            .Where(row => row is { Kind: EntryKind.File, GoneAt: 0, Path: { Utf8: not null, IsHidden: false } })
+            .Take(SampleSize)
+            .Select(row => new SavedFile(
+                (top.IsRoot ? row.Path : SourceList.Within(row.Path)).Utf8!,
+                row.Size,
+                row.Source.Mtime / 1_000_000_000
+            ))
+            .ToListAsync(cancellation);
+    }
+
+    private sealed record SavedFile(string Name, long Size, long Seconds)
+    {
+        public bool IsIn(string folder) =>
+            new FileInfo(Path.Join(folder, Name)) is { Exists: true } file
+            && file.Length == Size
+            && new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeSeconds() == Seconds;
+    }
+}
