@@ -74,7 +74,9 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             places.Add(new ContentPlace(row.Path, row));
         if (await OpenIntactAsync(places, row, cancellation) is { } recorded)
             return recorded;
-        if (AwaitsRuns && await IsBeingChangedAsync(cancellation))
+        var isBusy = AwaitsRuns && await IsBeingChangedAsync(cancellation);
+        // Waiting does not bring a renamed file back under its name.
+        if (isBusy && await store.StatAsync(row.Path, cancellation) is not null)
             throw Replaced(row);
         var moved = await _unrecorded.FindAsync(row, copies.Select(place => place.Path), cancellation);
         var others = moved.Concat(await FindOtherNamesAsync(saved, cancellation));
@@ -85,7 +87,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             && await TryOpenAsync(renamed, cancellation) is { } content
         )
             return Checked(content, row, isChanged: false);
-        if (MayReadAgain && await _unrecorded.HasRunNowAsync(cancellation))
+        if (isBusy || (MayReadAgain && await _unrecorded.HasRunNowAsync(cancellation)))
             throw Replaced(row);
         return await OpenFirstIntactAsync(
                 await _unrecorded.FindInUnknownRunsAsync(row, cancellation),

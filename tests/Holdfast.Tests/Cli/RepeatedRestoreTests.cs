@@ -37,6 +37,30 @@ public sealed class RepeatedRestoreTests : IDisposable
         if (hasConflict)
             _stage.Write("back/other", "in the way");
 
+        var (code, told) = await RestoreBesideRunAsync();
+
+        Assert.Contains("trying them again", told, StringComparison.Ordinal);
+        Assert.Equal(hasConflict ? ExitCode.Failed : ExitCode.Done, code);
+        Assert.Equal(["a=same", "b=same", "c=same"], _stage.Tree("back").Take(3));
+    }
+
+    [Fact]
+    public async Task A_restore_does_not_wait_for_a_file_that_a_run_has_renamed()
+    {
+        await BackUpLinksAsync();
+        _stage.Write("data/later", "makes a run");
+        await _stage.DayAsync();
+        await KillLastRunAsync();
+        File.Move(_stage.Place("one/other"), _stage.Place("one/renamed"));
+
+        var (code, told) = await RestoreBesideRunAsync();
+
+        Assert.DoesNotContain("trying them again", told, StringComparison.Ordinal);
+        Assert.Equal((ExitCode.Done, "other"), (code, _stage.Read("back/other")));
+    }
+
+    private async Task<(ExitCode Code, string Told)> RestoreBesideRunAsync()
+    {
         // As the next run would.
         using var held = Holdfast.State.StateLock.TryAcquire(_stage.Place("state"));
         var restore = _stage.TryAsync("restore", "one:.", "--at", "1", "--to", "./back");
@@ -50,10 +74,7 @@ public sealed class RepeatedRestoreTests : IDisposable
             _ => "the restore ends"
         );
 
-        var (code, told) = await restore;
-        Assert.Contains("trying them again", told, StringComparison.Ordinal);
-        Assert.Equal(hasConflict ? ExitCode.Failed : ExitCode.Done, code);
-        Assert.Equal(["a=same", "b=same", "c=same"], _stage.Tree("back").Take(3));
+        return await restore;
     }
 
     private async Task BackUpLinksAsync()
