@@ -57,7 +57,7 @@ public sealed record RunRow
     /// <summary>Number of findings that need attention, warnings and errors, when the run or plan was made; null for none, and in lists of earlier runs.</summary>
     public long? Warnings { get; init; }
 
-    /// <summary>The first of them for a plan, as groups; null otherwise. Those of a run are listed by <c>holdfast findings</c>.</summary>
+    /// <summary>The first of them, as groups; of a run, new warnings and the causes of failures. <c>holdfast findings</c> lists all.</summary>
     public IReadOnlyList<FindingRow>? Findings { get; init; }
 }
 

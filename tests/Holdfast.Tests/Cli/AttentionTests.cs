@@ -21,6 +21,8 @@ public sealed class AttentionTests : IDisposable
 
         var planned = await _stage.RunAsync(ExitCode.Done, "plan", "job");
         Assert.Contains("warning  two:a: skipped: the copy was changed since this job wrote it (conflict)", planned, StringComparison.Ordinal);
+        Assert.Contains("the copy was changed since this job wrote it", await _stage.RunAsync(ExitCode.Done, "run", "job"), StringComparison.Ordinal);
+        _stage.Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Contains("1 finding needs attention: holdfast findings", await _stage.RunAsync(ExitCode.Done, "run", "job"), StringComparison.Ordinal);
         var row = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "run", "job", "--json"))[0];
         Assert.Equal(("succeeded", 1), (row.GetProperty("state").GetString(), row.GetProperty("warnings").GetInt32()));
@@ -44,7 +46,7 @@ public sealed class AttentionTests : IDisposable
             _stage.Write($"two/{i}/a", "of others");
         }
         Assert.Contains("2 more findings need attention", await _stage.RunAsync(ExitCode.Done, "plan", "job"), StringComparison.Ordinal);
-        Assert.Contains("12 findings need attention: holdfast findings", await _stage.RunAsync(ExitCode.Done, "run", "job"), StringComparison.Ordinal);
+        Assert.Contains("7 more findings need attention", await _stage.RunAsync(ExitCode.Done, "run", "job"), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -9,7 +9,7 @@ namespace Holdfast.Daemon.Api.Commands;
 internal static class AttentionReader
 {
     private const int Maximum = 10;
-    private const int MaxCauses = 3;
+    private const int MaxCauses = 5;
 
     /// <summary>The row of a new run or plan, with its warnings and errors that nobody has acknowledged.</summary>
     public static async Task<RunRow> ReadAsync(Services services, RunRecord run, CancellationToken cancellation)
@@ -20,20 +20,22 @@ internal static class AttentionReader
         var known = Array.FindAll(open, one => one.Finding.Severity >= Severity.Warning);
         // Notes on how a source is read: those of a plan, and those that a run is the first to make.
         var notes = run.Planned.Concat(open.Where(one => one.Since >= run.Started).Select(one => one.Finding))
-            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or Finding.Shrunk or "no-source-snapshot"
-                || (run.State != RunState.Planned && finding is { Code: Finding.MountSkipped, Severity: Severity.Warning }))
+            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or "no-source-snapshot")
             .Select(finding => FindingRows.Of(run.Job, finding)).ToArray();
         if (notes.Length > 0) row = row with { Findings = notes };
         if (run.State != RunState.Planned)
         {
             var active = FindingRows.Group(known.Where(one => one.IsActive(now)), now);
-            // Whoever reads only the mail of cron must learn what failed, and why.
-            var causes = active.Where(group => run.Tally.Failed > 0 && group.Members[0].Finding.Severity == Severity.Error).Take(MaxCauses).Select(group => FindingRows.Of(group, now)).ToArray();
+            // Whoever reads only the mail of cron must learn what failed, and what is new.
+            var causes = active.Where(group => (run.Tally.Failed > 0 && group.Members[0].Finding.Severity == Severity.Error) || IsNews(group.Members[0])).Take(MaxCauses).Select(group => FindingRows.Of(group, now)).ToArray();
             return row with { Warnings = Number(active.Sum(group => group.Count)), Findings = causes.Length > 0 ? [.. notes, .. causes] : row.Findings };
         }
         var seen = known.Where(one => !one.IsActive(now)).Select(one => (one.Finding.Code, one.Finding.Path)).ToHashSet();
         var groups = FindingGroups.Of(run.Planned.Where(finding => finding.Severity >= Severity.Warning && !seen.Contains((finding.Code, finding.Path))), finding => finding, _ => 0);
         return groups.Count == 0 ? row : row with { Warnings = groups.Sum(group => group.Count), Findings = [.. notes, .. groups.Take(Maximum).Select(group => FindingRows.Of(run.Job, group))] };
+
+        // The message of a run tells its error.
+        bool IsNews(KnownFinding one) => one.Since >= run.Started && one.Finding.Severity == Severity.Warning && !Array.Exists(notes, note => note.Code == one.Finding.Code);
     }
 
     private static long? Number(long count) => count == 0 ? null : count;
