@@ -27,6 +27,8 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         var open = request.Question is { HasSaved: true, First: var first } && IsGuarded(first) ? first : null;
         if (open is not null && request.Scope.IsAll && await AreFilesBackAsync(pair, facts, cancellation)) open = null;
         var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
+        if (PlanGuard.Exceeds(request.Guards.MaxOverwrite, replaced + Math.Min(facts.VanishedFiles, facts.Tally.Creates), facts.DestinationEntries))
+            replaced += await CountSuffixedAsync(run.Id, cancellation);
         var overwritten = PlanGuard.CheckReplaced(replaced, facts.DestinationEntries, request.Guards);
         if (overwritten is null && replaced > 0 && !request.Scope.IsAll && !asked.HasFlag(RunReasons.MaxOverwrite))
             overwritten = await CheckLastHourAsync(pair, facts, cancellation);
@@ -39,6 +41,23 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
             open?.Message);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
+    }
+
+    // Ransomware mostly overwrites a file by replacing it with one whose name has another extension appended.
+    private async Task<long> CountSuffixedAsync(string run, CancellationToken cancellation)
+    {
+        var gone = await PathsOf(OperationKind.Vacate).ToHashSetAsync(null, cancellation);
+        return await PathsOf(OperationKind.Create).LongCountAsync(TakesPlace, cancellation);
+
+        IAsyncEnumerable<TreePath> PathsOf(OperationKind kind) =>
+            state.Runs.OutcomesAsync(run, cancellation).Select(one => one.Operation).Where(one => one.Kind == kind && !one.IsOfDirectory).Select(one => one.Path);
+
+        bool TakesPlace(TreePath path)
+        {
+            for (var name = path.Name; name.LastIndexOf((byte)'.') is > 0 and var dot; name = name[..dot])
+                if (gone.Remove(path.Parent.Child(name[..dot]))) return true;
+            return false;
+        }
     }
 
     // A watching job sees a mass change in parts. Files that change all the time are no part of it.

@@ -252,6 +252,24 @@ public sealed class HeldPlanTests
         Assert.Empty(await Questions.OpenAsync(lab.State, "mirror", "destination", Cancellation));
     }
 
+    [Theory]
+    [InlineData("a.odt.locked = encrypted!\nb.id-7.crypt = encrypted!", "max-overwrite: overwrote 2 of")]
+    [InlineData("a.odt2 = another one\nc.bak = another one", null)]
+    [Trait("row", "N2")]
+    public async Task Files_that_give_way_to_others_with_a_further_extension_count_as_overwritten(string after, string? expected)
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a.odt = one\nb = two\nc = three");
+        await BackUpAsync(lab, null);
+        foreach (var name in new[] { "a.odt", "b" }) await DeleteAsync(lab, name);
+        await lab.BuildAsync(lab.Source, after);
+
+        var run = await BackUpAsync(lab, null);
+
+        Assert.Equal(expected, run.State == RunState.Refused ? run.Message![..expected!.Length] : null);
+        Assert.Equal(2, run.Tally.Creates);
+    }
+
     [Fact]
     [Trait("row", "N2")]
     public async Task A_backup_that_asks_about_a_mass_change_is_not_complete_while_a_directory_cannot_be_listed()
