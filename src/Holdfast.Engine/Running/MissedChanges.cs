@@ -54,7 +54,7 @@ public sealed class MissedChanges
                 || name.Item.Path.AndAbove().Any(path => items.Contains(new ScopeItem(path, true)))
             );
         }
-        _names.AddRange(missed);
+        _names = [.. _names.Union(missed)];
         Run = run;
         return true;
     }

@@ -25,6 +25,7 @@ internal sealed class SyncSteps(
     private LateFiles? _late;
     private bool _isStreaming;
     private StreamedNames? _streamed;
+    private List<ScopeItem> _moving = [];
 
     // Files that stay in this run's snapshot under their saved names. The next run finds out where they are.
     private readonly HashSet<TreePath> _undecided = [];
@@ -80,7 +81,7 @@ internal sealed class SyncSteps(
         _late = new LateFiles(state, request, pair, records, time) { Streamed = _streamed };
         request.Progress.Phase = plan.Streams ? "transfer" : "scan";
         if (!plan.Streams)
-            return await BuildAsync(plan, cancellation);
+            return await WithoutMovingAsync(await BuildAsync(plan, cancellation), cancellation);
 
         await using var total = SourceTotal.Start(request, time, cancellation);
         var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
@@ -327,6 +328,16 @@ internal sealed class SyncSteps(
         return second;
     }
 
+    private async Task<RunPlan> WithoutMovingAsync(RunPlan plan, CancellationToken cancellation)
+    {
+        _moving = pair is null ? [] : await MovingDirectories.FindAsync(state, request, pair, plan, cancellation);
+        if (_moving.Count == 0)
+            return plan;
+        await state.Runs.DropPlanAsync(_run.Id, cancellation);
+        request = request with { Scope = Scope.Of(request.Scope.Items!.Except(_moving)) };
+        return await BuildAsync(new RunPlan(state, request, pair, time), cancellation);
+    }
+
     // The plan also repeats the lost versions of earlier runs, which may be repaired by now.
     private async Task<IReadOnlyList<Finding>> SaveLossesAsync(RunPlan? plan, CancellationToken cancellation)
     {
@@ -411,6 +422,7 @@ internal sealed class SyncSteps(
             savedAll ? []
             : triedAll && held?.Shortage is null ? FindMissed(run, plan)
             : null;
+        own?.AddRange(_moving.Select(item => new MissedName(item, IsRepeated: true)));
         isExplained &= missed.Take(run.Id, request.Scope, own);
         var isWhole = isFull || (isExplained && missed.IsEmpty && before is { IsComplete: false });
         if (!missed.IsEmpty)

@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 using Holdfast.Tests.Adapters.Files;
 
@@ -33,6 +34,47 @@ public sealed class ScopedSnapshotTests
             lab.Time.Advance(TimeSpan.FromSeconds(10));
             var scope = Scope.Of([new ScopeItem(TreePath.From(name), false)]);
             await lab.Engine.RunAsync(lab.Request() with { Scope = scope, IsBehind = () => isBehind }, Cancellation);
+        }
+    }
+
+    [Theory]
+    [InlineData("mv a c", "a b", "a/file", "c/file")]
+    [InlineData("rm -r a", "a b", "a/file", "")]
+    [InlineData("rm -r a", "a", "", "")]
+    public async Task A_directory_that_is_renamed_again_before_its_run_stays_in_the_snapshot(
+        string change,
+        string reported,
+        string first,
+        string second
+    )
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "a/file = saved\nstays = 1");
+        var missed = new MissedChanges();
+        await RunAsync(Scope.All, isBehind: false);
+        Tools.Run("sh", "-c", $"cd \"$0\" && {change}", lab.Source.Facts.Location);
+
+        Assert.Equal(first, await RunAsync(Directories(reported), isBehind: true));
+        Assert.Equal(second, await RunAsync(Directories("b c"), isBehind: false));
+        Assert.True(missed.IsEmpty);
+
+        static Scope Directories(string names) =>
+            Scope.Of(names.Split(' ').Select(name => new ScopeItem(TreePath.From(name), true))).WithParents();
+
+        async Task<string> RunAsync(Scope scope, bool isBehind)
+        {
+            lab.Time.Advance(TimeSpan.FromSeconds(10));
+            var request = lab.Request(new MirrorRules { IsBackup = true }) with
+            {
+                KeepsVersions = true,
+                Scope = scope,
+                Missed = missed,
+                IsBehind = () => isBehind,
+            };
+            var run = await lab.Engine.RunAsync(request, Cancellation);
+            var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+            var rows = await lab.State.Baselines.ReadAsync(pair!, Scope.All, Cancellation).ToListAsync(Cancellation);
+            return string.Join(' ', rows.Where(row => row is { GoneAt: 0, Path.Depth: 2 }).Select(row => row.Path));
         }
     }
 
