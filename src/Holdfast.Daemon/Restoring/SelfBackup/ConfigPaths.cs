@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
@@ -19,6 +20,21 @@ internal static class ConfigPaths
     /// <param name="now">Where it will be.</param>
     public static IReadOnlyList<ConfigPath> Read(string text, string before, string now) =>
         [.. Read(text, before).Zip(Read(text, now), (one, other) => new ConfigPath(one.Field, one.Path, other.Path))];
+
+    /// <summary>Makes a configuration name the secrets of its state directory in the new place of that.</summary>
+    /// <param name="file">The configuration, as it was unpacked.</param>
+    /// <param name="manifest">Its archive.</param>
+    /// <param name="state">The new state directory.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public static async Task MoveSecretsAsync(string file, Manifest manifest, string state, CancellationToken cancellation)
+    {
+        var before = TextDecoder.Decode(await File.ReadAllBytesAsync(file, cancellation)).Text;
+        var after = manifest.Files.Where(own => own.IsState).Aggregate(before, (text, own) => Regex.Replace(
+            text,
+            $@"([""']?)file:{Regex.Escape(Path.Combine(manifest.StateDirectory, own.Path))}\1(?=[\s,\]}}]|$)",
+            _ => YamlText.Quoted($"file:{Path.Combine(state, own.Path)}")));
+        if (after != before) await File.WriteAllTextAsync(file, after, cancellation);
+    }
 
     private static IEnumerable<(string Field, string Path)> Read(string text, string file)
     {

@@ -54,6 +54,8 @@ internal sealed class Recovery(IAccounts accounts, bool isPrivileged, TimeProvid
         var mark = $"{manifest.Machine} {manifest.Made:o}\n";
         var isPlaced = File.Exists(Path.Combine(state, Mark)) && await File.ReadAllTextAsync(Path.Combine(state, Mark), cancellation) == mark;
         var files = manifest.Files.Where(own => !own.IsState).ToArray();
+        if (state != manifest.StateDirectory && files.FirstOrDefault(own => own.Path == manifest.ConfigFile) is { } settings)
+            await ConfigPaths.MoveSecretsAsync(places[settings.Name], manifest, state, cancellation);
         var named = files.FirstOrDefault(own => own.Path == manifest.ConfigFile) is { } text ? ConfigPaths.Read(TextDecoder.Decode(await File.ReadAllBytesAsync(places[text.Name], cancellation)).Text, manifest.ConfigFile, config) : [];
         var others = files.SelectMany(own => PlacesOf(own.Path).Select(path => (Own: own, Path: path))).OrderBy(one => one.Path == config).ToArray();
         var inTheWay = others.Where(one => Path.Exists(one.Path) && !IsSame(places[one.Own.Name], one.Path)).Select(one => one.Path).ToList();
