@@ -84,6 +84,45 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_command_does_not_wait_for_sources_that_are_all_missing()
+    {
+        await SucceedAsync("backup", "photos", "letters", "../mnt/disk");
+        Write(Config, Read(Config).Replace("watch: off", "watch: off, backoff: 1s", StringComparison.Ordinal));
+        Directory.Delete(At("home/photos"), recursive: true);
+        Directory.Delete(At("home/letters"), recursive: true);
+
+        var answer = await RunAsync("run");
+
+        Assert.Equal(6, answer.ExitCode);
+        Assert.DoesNotContain("retrying", answer.Output + answer.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_recovery_to_another_state_directory_takes_the_key_along()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        Write("phrase", "nine words that nobody else would put together");
+        Tools.Run("chmod", "600", At("phrase"));
+        Write(
+            Config,
+            Read(Config)
+                .Replace(
+                    "stores:\n",
+                    $"stores:\n  own: {{ kind: local, path: {_top.Make("own")} }}\n",
+                    StringComparison.Ordinal
+                ) + $"  self: {{ kind: self-backup, to: [own], passphrase: \"file:{At("phrase")}\" }}\n"
+        );
+        await SucceedAsync("run", "self");
+        LoseSettings();
+        string[] places = ["--config", At("new/holdfast.yaml"), "--state", At("new, with a comma/state")];
+
+        await SucceedAsync(["recover", "--from", At("own"), "--passphrase-file", At("phrase"), .. places]);
+
+        await SucceedAsync(["restore", "disk:photos", "--at", "last", "--to", At("back"), .. places]);
+        Assert.Equal("a", Read("back/photos/a.jpg"));
+    }
+
+    [Fact]
     public async Task A_backup_that_is_continued_keeps_its_keys_filters_and_rules()
     {
         const string Rules = "keep: { days: 90, monthly: 12 }, filters: [\"- *.tmp\"]";

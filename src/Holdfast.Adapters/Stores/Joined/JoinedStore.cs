@@ -301,6 +301,7 @@ internal sealed class JoinedStore
             _failure ??= new StoreException(name, cause.Path, cause.Fault, cause.Cause, cause)
             {
                 Advice = cause.Advice,
+                IsMissing = cause.IsMissing,
             };
 
         // Nothing tells who may read the files of a store without modes.
