@@ -130,6 +130,9 @@ internal sealed class BaselineImport
             _names[new AccountId(false, row.Source.Uid)] = node.User;
         if (node.Group.Length > 0)
             _names[new AccountId(true, row.Source.Gid)] = node.Group;
+        // The entries of access control lists have only numbers.
+        foreach (var account in RecordedSource.In(row.Source.Uid, row.Source.Gid, row.Extra?.Xattrs).Skip(2))
+            _names.TryAdd(account, "");
         // Only rows with a status time have real owners.
         if (!row.KnowsOwner && node.Mtime != 0)
             row = row with { Source = row.Source with { Ctime = node.Mtime } };
@@ -148,13 +151,17 @@ internal sealed class BaselineImport
         if (_snapshot.Own is not null)
             return row;
         var location = _snapshot.Paths is [var only] && !top.Path.IsRoot ? only : "/";
+        var above = top.Above.ToImmutableDictionary(one => one.Path, one => AccessOf(RowOf(TreePath.Root, one.Node)!));
         var extra = (row.Extra ?? new ExtraMetadata()) with
         {
-            Names = new RecordedSource(location, _names.ToImmutable()),
+            Names = new RecordedSource(location, _names.ToImmutable()) { Above = above },
             Selection = SelectionOf(_snapshot.Excludes, location),
         };
         return row with { Extra = extra };
     }
+
+    private static FilePermissions AccessOf(BaselineEntry row) =>
+        new(row.Source.Uid, row.Source.Gid, row.Source.Mode) { AccessList = row.Extra?.Xattrs.AccessList ?? [] };
 
     // An exact restore leaves alone what the snapshot left out. A pattern that is not understood may stand for anything.
     private static Selection? SelectionOf(IReadOnlyList<string> excludes, string location)

@@ -9,6 +9,9 @@ namespace Holdfast.Adapters.Restic;
 /// <param name="Node">Its node.</param>
 internal sealed record SnapshotTop(TreePath Path, Node Node)
 {
+    /// <summary>The directories above it that the tree has, with the paths that they had on their machine.</summary>
+    public IReadOnlyList<(string Path, Node Node)> Above { get; private init; } = [];
+
     /// <summary>Finds it. If a snapshot is of several paths or of a file, the whole tree is its top.</summary>
     /// <exception cref="DamageException">The trees above it cannot be read.</exception>
     public static async Task<SnapshotTop> FindAsync(
@@ -27,14 +30,22 @@ internal sealed record SnapshotTop(TreePath Path, Node Node)
             return found;
         // Of a relative path the tree has only the last directories.
         var wanted = Encoding.UTF8.GetBytes(only.TrimEnd('/'));
+        var above = new List<Node>();
         for (var at = found; at.Path.Bytes.Length + 1 < wanted.Length && at.Node.Subtree is { } tree; )
         {
             if (await reader.ReadTreeAsync(tree, cancellation) is not [{ IsDirectory: true, Name.Length: > 0 } next])
                 break;
             at = new SnapshotTop(at.Path.Child(next.Name), next);
             if (wanted.AsSpan().EndsWith([(byte)'/', .. at.Path.Bytes]))
-                found = at;
+                found = at with { Above = [.. PathsAbove(only).Zip(Enumerable.Reverse(above))] };
+            above.Add(next);
         }
         return found;
+    }
+
+    private static IEnumerable<string> PathsAbove(string path)
+    {
+        for (path = path.TrimEnd('/'); path.LastIndexOf('/') is > 0 and var end; )
+            yield return path = path[..end];
     }
 }

@@ -78,7 +78,9 @@ internal sealed class OwnerMap
             .All.Select(one => (Key: one, Match: Ask(() => Find(one, accounts.IdOf, accounts.NameOf))))
             .Where(one => one.Match != new Match(one.Key.Account.Id, IsKnown: true))
             .ToDictionary();
-        if (here.Count == 0)
+        // Other programs record no names for access control lists. Their numbers hold if those of the owners do.
+        var lacksNames = tree.Parts.All(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
+        if (here.Keys.All(one => lacksNames && one.Name.Length == 0))
             return null;
         var map = new OwnerMap(recorded, here);
         map._hasOwnAccounts = await map.FindSystemsAsync(tree, request, to, cancellation);

@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -58,7 +57,7 @@ internal sealed class PurgeTargets(
         var found = new List<PurgeTarget>();
         if (config.FindStore(place.Store)?.Path is not { } directory)
             return found;
-        var wanted = SourceList.Join(FromRoot(directory), place.Path);
+        var wanted = SourceList.Join(SeriesChoice.FromRoot(directory), place.Path);
         foreach (var store in config.Stores.Where(one => one.Repository is not null).Select(one => one.Name))
         {
             foreach (var copy in await state.Versions.CopiesAsync(store, cancellation))
@@ -67,7 +66,7 @@ internal sealed class PurgeTargets(
                     copy is { Source: ['/', ..] paths }
                     && copy.Destination == store
                     && Series.HostOf(copy.Pair.Job).Length == 0
-                    && NameIn(paths, wanted) is { } name
+                    && NameIn(copy, wanted) is { } name
                     && await state
                         .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(name, true)]), cancellation)
                         .AnyAsync(cancellation)
@@ -79,17 +78,15 @@ internal sealed class PurgeTargets(
     }
 
     // Names in a snapshot of one directory are relative to it; in any other, to the root.
-    private static TreePath? NameIn(string paths, TreePath wanted)
-    {
-        var tops = paths.Split(",/").Select(FromRoot).ToList();
-        if (tops is [var only] && (only.IsRoot || wanted.IsBelow(only)))
-            return TreePath.Trusted(wanted.Bytes[only.Bytes.Length..].TrimStart((byte)'/').ToArray());
-        if (tops is [var inner] && inner.IsBelow(wanted))
-            return TreePath.Root;
-        return tops.Exists(top => top == wanted || top.IsBelow(wanted) || wanted.IsBelow(top)) ? wanted : null;
-    }
-
-    private static TreePath FromRoot(string path) => TreePath.Trusted(Encoding.UTF8.GetBytes(path.Trim('/')));
+    private static TreePath? NameIn(RecordedCopy series, TreePath wanted) =>
+        SeriesChoice.TopsOf(series) switch
+        {
+            [var top] when top.IsRoot || wanted.IsBelow(top) => TreePath.Trusted(
+                wanted.Bytes[top.Bytes.Length..].TrimStart((byte)'/').ToArray()
+            ),
+            [var top] when top.IsBelow(wanted) => TreePath.Root,
+            _ => SeriesChoice.Covers(series, wanted) ? wanted : null,
+        };
 
     // Orphans jobs copy a directory to a new path each time that they remove it.
     private async Task<List<PurgeTarget>> FindRemovedAsync(StorePath place, CancellationToken cancellation)

@@ -109,13 +109,18 @@ internal static class SnapshotFindings
         var job = part.Copy.Pair.Job;
         var isOwn = part.Copy.Source == request.Origin && !Series.IsForeign(job);
         var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
-        var newer = copies.FirstOrDefault(copy =>
-            SeriesChoice.AreOfOneSource(copy, part.Copy)
-            && !Series.IsOfJob(copy.Pair.Job)
-            && copy.Latest > part.Copy.Latest
-            && !(copy.Latest > request.At)
-        );
-        if (isOwn && newer is not null)
+        var later = copies
+            .Where(copy =>
+                !Series.IsOfJob(copy.Pair.Job)
+                && copy.Latest > part.Copy.Latest
+                && (request.WantsLatest || !(copy.Latest > request.At))
+            )
+            .ToList();
+        var recorded = isOwn && later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
+        if (
+            recorded is not null
+            && later.Find(copy => SeriesChoice.AreOfOneSource(copy, part.Copy) || Overlaps(copy, recorded)) is { } newer
+        )
             return
             [
                 new Finding(
@@ -136,10 +141,21 @@ internal static class SnapshotFindings
         if (isOwn || others.Count == 0)
             return [];
         // Whoever asks for the whole backup gets only a part of it.
-        var jobs = request.Path.IsRoot ? others.FindAll(Series.IsOfJob) : [];
+        var jobs = request.Path.IsRoot ? others.FindAll(name => Series.IsOfJob(name) || !Series.IsOfJob(job)) : [];
         var message =
             $"this is from the snapshots of '{job}'; {store.Name} also has {(jobs.Count > 0 ? $"those of {string.Join(", ", jobs)}" : "others")}";
         return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
+
+        bool Overlaps(RecordedCopy other, RecordedNames names) =>
+            Series.HostOf(other.Pair.Job) == Series.HostOf(job)
+            && (
+                request.Path.IsRoot && names.Places.Count > 0 ? names.Places.Values : [names.Absolute(request.Path)]
+            ).Any(place =>
+                SeriesChoice.Covers(
+                    other,
+                    SeriesChoice.FromRoot(place.EndsWith("/.", StringComparison.Ordinal) ? place[..^1] : place)
+                )
+            );
     }
 
     /// <summary>Says that a snapshot is read in place of that of a time.</summary>

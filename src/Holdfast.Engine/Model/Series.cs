@@ -30,6 +30,9 @@ public static class Series
     /// <summary>Whether a name is that of the deleted files of a source.</summary>
     public static bool HasDeletedFiles(string name) => JobOf(name) == Deleted;
 
+    /// <summary>Whether a name is that of snapshots which another program has made.</summary>
+    public static bool IsOfOtherProgram(string name) => JobOf(name) == OtherProgram;
+
     /// <summary>Whether the numbers of the snapshots were given by a job, and so are the same on each machine.</summary>
     public static bool IsOfJob(string name) => JobOf(name) is not (Deleted or OtherProgram);
 

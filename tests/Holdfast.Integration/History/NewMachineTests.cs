@@ -111,6 +111,30 @@ public sealed class NewMachineTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(7000, 0, "group:7001:r--")]
+    [InlineData(7001, 1, "group:2000007001:r--")]
+    public async Task A_list_in_a_snapshot_of_restic_keeps_its_numbers_only_if_the_owners_do(
+        int staff,
+        int code,
+        string entry
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot && File.Exists("/usr/bin/restic"), "needs root and restic");
+        var script = $"""
+            set -e; umask 077; echo secret > password; export RESTIC_PASSWORD_FILE=password RESTIC_REPOSITORY=copy
+            printf 'staff:x:7000:\npayroll:x:7001:\n' > group; mount --bind group /etc/group
+            echo pay > lab/pay; chgrp 7000 lab/pay; setfacl -m g:7001:r lab/pay
+            restic -q init; restic -q --no-cache backup "$PWD/lab"; rm -r lab
+            printf 'staff:x:{staff}:\npayroll:x:{14001 - staff}:\n' > group
+            "$1" restore --backup ./copy --password-file password --in-place
+            """;
+
+        (await _lab.StartAsync("unshare", ["-m", "sh", "-c", script, "-", CliFixture.Executable])).Ended(code);
+
+        Assert.Contains(entry, Shell.Run("getfacl -n \"$1\"", _lab.Source("pay")), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_forced_restore_of_etc_names_the_users_and_disks_that_it_replaces()
     {

@@ -17,7 +17,8 @@ internal static class RestoreInPlaceHandler
         if (!call.Has("backup") || call.Option("to") is not null || request.Store is not { } store)
             throw new UsageException("restore: --in-place requires --backup, and cannot be combined with --to");
         var (exit, all) = (ExitCode.Done, new List<SavedPlace>());
-        foreach (var (tree, own) in await FindJobsAsync(call, request, store, cancellation))
+        var jobs = await FindJobsAsync(call, request, store, cancellation);
+        foreach (var (tree, own) in jobs)
         {
             var places = await SavedPlace.ListAsync(call.Services.State, tree, own, cancellation);
             all.AddRange(
@@ -57,6 +58,11 @@ internal static class RestoreInPlaceHandler
                 exit = ExitCode.Failed;
             }
         }
+        if (request is { Path.IsRoot: true, At: not null } and ({ Snapshot: null } or { WantsLatest: true }))
+            exit = RunHandler.Worse(
+                exit,
+                await NameOtherProgramsAsync(call, request, [.. jobs.SelectMany(job => job.Tree.Parts)], cancellation)
+            );
         if (call.Has("dry-run"))
             return exit;
         foreach (var place in restored.Where(one => one.Directory != one.Location))
@@ -67,6 +73,37 @@ internal static class RestoreInPlaceHandler
             var directories = list.ToDictionary(one => one.Name, one => one.Directory, StringComparer.Ordinal);
             var separate = await SourceLinks.JoinAsync(list.Key, directories, cancellation);
             exit = await CopyChoice.WithSeparateAsync(call, exit, separate, cancellation);
+        }
+        return exit;
+    }
+
+    // Nothing tells whether restic still saved these directories, unless it did so after the last run of a job.
+    private static async Task<ExitCode> NameOtherProgramsAsync(
+        CommandCall call,
+        RestoreRequest request,
+        List<SavedPart> restored,
+        CancellationToken cancellation
+    )
+    {
+        if (restored is not [{ Copy.Pair: var first }, ..] || !Series.IsRepository(first.DestinationUuid))
+            return ExitCode.Done;
+        var (state, store, exit) = (call.Services.State, request.Store!, ExitCode.Done);
+        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
+        var tree = await SavedTree.OpenAsync(state, store, copies, request.Moment ?? Moment.Latest, cancellation);
+        var others =
+            from part in tree.Parts
+            let pair = part.Copy.Pair
+            where Series.IsOfOtherProgram(pair.Job) && Series.HostOf(pair.Job) == Series.HostOf(first.Job)
+            where !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
+            select (pair.Job, part.Found!.Snapshot);
+        foreach (var (job, snapshot) in others)
+        {
+            var isNewer = restored.Exists(part => part.Found?.Snapshot.Time < snapshot.Time);
+            await call.Sink.OutputAsync(
+                $"The backup also has {(isNewer ? "a newer snapshot" : "snapshots")} of {job}, which was not restored; to restore it, add: --at {snapshot.Run}",
+                cancellation
+            );
+            exit = isNewer || !Series.IsOfJob(first.Job) ? ExitCode.Failed : exit;
         }
         return exit;
     }
@@ -92,7 +129,9 @@ internal static class RestoreInPlaceHandler
         var isLast = request.Snapshot is null || request.WantsLatest;
         var isAll = Series.IsRepository(first.Copy.Pair.DestinationUuid) && isLast;
         var jobs = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Prepend(first).Distinct().ToList();
-        var machines = jobs.DistinctBy(part => Series.HostOf(part.Copy.Pair.Job)).ToList();
+        var machines = (Series.IsOfJob(first.Copy.Pair.Job) ? jobs : tree.Parts)
+            .DistinctBy(part => Series.HostOf(part.Copy.Pair.Job))
+            .ToList();
         if (isAll && machines.Count > 1 && Series.HostOf(first.Copy.Pair.Job).Length > 0)
             throw new RestoreException(
                 "the backup has snapshots of several machines; choose one with "

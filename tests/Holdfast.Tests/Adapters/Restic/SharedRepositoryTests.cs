@@ -1,5 +1,8 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -34,6 +37,78 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.InRange(_repository.DataBytes - stored, 1, 20_000);
         Assert.Equal(first, await _repository.RestoreAsync("--at", id));
         await _repository.AssertSavedAsync();
+    }
+
+    [Theory]
+    [InlineData("two data", 1, "snapshots of restic:")]
+    [InlineData("two run", 0, "snapshots of restic:")]
+    [InlineData("run data", 1, "a newer snapshot of restic:")]
+    public async Task A_restore_in_place_names_what_restic_has_besides(string steps, int code, string told)
+    {
+        Stage.Write("data/file", "first");
+        Stage.Write("two/file", "second");
+        await _repository.ResticAsync("init");
+        foreach (var step in steps.Split(' '))
+        {
+            Stage.Time.Advance(TimeSpan.FromHours(1));
+            var time = Stage
+                .Time.GetUtcNow()
+                .LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+            await (
+                step == "run"
+                    ? _repository.RunAsync("run")
+                    : _repository.ResticAsync("backup", "--time", time, _repository.Place(step))
+            );
+        }
+        Directory.Delete(_repository.Place("data"), recursive: true);
+
+        var answer = await RestoreInPlaceAsync();
+
+        Assert.Contains(told, answer.Output, StringComparison.Ordinal);
+        Assert.Equal((code, "first"), (answer.ExitCode, Stage.Read("data/file")));
+    }
+
+    [Theory]
+    [InlineData("data", true)]
+    [InlineData("holdfast.yaml", false)]
+    public async Task A_restore_names_a_newer_snapshot_that_restic_made_of_several_paths(string path, bool isNamed)
+    {
+        Stage.Write("data/file", "first");
+        Stage.Write("two/file", "second");
+        await Stage.DayAsync();
+        Stage.Time.Advance(TimeSpan.FromHours(2));
+        var time = Stage
+            .Time.GetUtcNow()
+            .AddHours(-1)
+            .LocalDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+        await _repository.ResticAsync("backup", "--time", time, _repository.Place(path), _repository.Place("two"));
+
+        var told = await _repository.RunAsync("restore", "data:.", "--at", "last", "--to", "./back");
+
+        Assert.Equal(isNamed, told.Contains("has a newer snapshot", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_directories_above_a_snapshot_of_restic_come_back_as_closed_as_they_were()
+    {
+        Stage.Write("data/anna/letters/file", "private");
+        Tools.Run("chmod", "750", _repository.Place("data/anna"));
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", _repository.Place("data/anna/letters"));
+        Directory.Delete(_repository.Place("data"), recursive: true);
+
+        Assert.Equal(0, (await RestoreInPlaceAsync()).ExitCode);
+
+        Assert.Equal(Modes.O750, (int)new DirectoryInfo(_repository.Place("data/anna")).UnixFileMode);
+    }
+
+    private async Task<(int ExitCode, string Output)> RestoreInPlaceAsync()
+    {
+        var answer = await CommandLine.RunAsync(
+            _repository.Place(""),
+            ["restore", "--backup", _repository.Place("one"), "--password-file", "password", "--in-place"]
+        );
+        return (answer.ExitCode, answer.Output + answer.Error);
     }
 
     [Fact]
