@@ -79,8 +79,12 @@ internal sealed class OwnerMap
             .Where(one => one.Match != new Match(one.Key.Account.Id, IsKnown: true))
             .ToDictionary();
         // Other programs record no names for access control lists. Their numbers hold if those of the owners do.
-        var lacksNames = tree.Parts.All(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
-        if (here.Keys.All(one => lacksNames && one.Name.Length == 0))
+        if (
+            tree.Parts.All(part => Series.IsOfOtherProgram(part.Copy.Pair.Job))
+            && !here.Any(one => one.Key.Name.Length > 0 && one.Value is { IsKnown: true } or { Other: not null })
+        )
+            here = here.Where(one => one.Key.Name.Length > 0).ToDictionary();
+        if (here.Count == 0)
             return null;
         var map = new OwnerMap(recorded, here);
         map._hasOwnAccounts = await map.FindSystemsAsync(tree, request, to, cancellation);

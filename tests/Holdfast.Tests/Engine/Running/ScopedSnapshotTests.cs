@@ -1,5 +1,4 @@
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 using Holdfast.Tests.Adapters.Files;
 
