@@ -10,6 +10,7 @@ namespace Holdfast.Daemon.Jobs;
 /// <summary>Deletes the expired snapshots of a job in a repository, and then the data that only they had.</summary>
 internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, TimeProvider time)
 {
+    private const int RunsRead = 50;
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
 
     /// <summary>Does that once an hour, and at once if the store is full. Does nothing in other stores.</summary>
@@ -25,7 +26,10 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         if (deleter is not { IsUnconfirmed: false, Pairs: [var pair] })
             return;
         var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
-        var keeps = snapshots.Count > 0 ? planner.PlanSnapshots(snapshots, spans) : [];
+        // Runs for reported changes see a mass change in parts.
+        var hasGrace =
+            !isFull && (await state.Runs.ListAsync(job.Name, RunsRead, cancellation)).Any(run => !run.WasFull);
+        var keeps = snapshots.Count > 0 ? planner.PlanSnapshots(snapshots, spans, hasGrace) : [];
         var expired = snapshots.Zip(spans).Where((_, i) => !keeps[i]).ToList();
         var collapses = new CollapseFinder(state, store.Facts.Name);
         var needed = await collapses.FindNeededAsync(
@@ -139,7 +143,6 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var rules = RetentionPlan.RulesToRecord(config, job, store.Facts.Name);
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
-            IsWatched = config.Watches(job),
             Bursts = [.. RetentionPlanner.FindBursts(newestFirst, now.Clock)],
             Moments = await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation),
         };

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Holdfast.Adapters.Programs;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -219,14 +218,13 @@ internal sealed class OwnerMap
                 $"if a {kind} of this machine is the same one, change the owner of those files"
                     + (other is null ? "" : $"; if that is {other}, repeat with --numeric-owners --force")
             );
-        var side = account.IsGroup ? ":" : "";
         var (unknown, advice) =
             named.Name.Length > 0
                 ? (
                     $"{who} does not exist here, and is restored as {(uint)number}",
                     $"create the {kind} and restore again with --force"
                         + (other is null ? "" : $", or if it was renamed to {other}, with --numeric-owners --force")
-                        + $"; once files have been edited, use instead: chown -hR --from={side}{(uint)number} {side}{ShellWord.Of(named.Name)} DIRECTORY"
+                        + "; that also sets back files that were edited meanwhile"
                 )
                 : (
                     $"a {kind} without a name is restored as {(uint)number}",

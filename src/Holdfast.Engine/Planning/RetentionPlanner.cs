@@ -21,9 +21,6 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>For how long a change may yet turn out to be a part of a mass change. What undoes it stays meanwhile.</summary>
     public static TimeSpan Grace => TimeSpan.FromSeconds(Hour);
 
-    /// <summary>Whether the job saves changes as they come, and so sees a mass change in several snapshots.</summary>
-    public bool IsWatched { get; init; }
-
     /// <summary>Whether the versions are in a trash with limits, and not those of a backup.</summary>
     public bool IsTrash { get; init; }
 
@@ -161,7 +158,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Which snapshots of a repository stay. Each counts as a version of the whole source.</summary>
     /// <param name="snapshots">The snapshots, the oldest first.</param>
     /// <param name="spans">For how long each of them but the last was the newest.</param>
-    public bool[] PlanSnapshots(IReadOnlyList<Snapshot> snapshots, IReadOnlyList<VersionSpan> spans)
+    /// <param name="hasGrace">Whether each also stays for <see cref="Grace"/> after the next one.</param>
+    public bool[] PlanSnapshots(
+        IReadOnlyList<Snapshot> snapshots,
+        IReadOnlyList<VersionSpan> spans,
+        bool hasGrace = false
+    )
     {
         bool[] keeps = [.. Keeps(spans, stands: true), true];
         foreach (var (i, span) in spans.Index())
@@ -169,7 +171,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             var (seconds, _, whole) = View(span);
             if (rules.MayThin && span.Until <= seconds - Hour)
                 keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
-            keeps[i] |= IsWatched && IsInGrace(span);
+            keeps[i] |= hasGrace && IsInGrace(span);
         }
         foreach (var i in FindWithDeletedFiles(snapshots, spans))
             keeps[i] = true;

@@ -83,10 +83,10 @@ public sealed class RetentionPlannerTests
     {
         VersionSpan[] spans = [Span("2026-11-21 08:00", "2026-11-21 09:00"), Span("2026-11-21 09:00", "2026-11-21 11:00"), Span("2026-11-21 11:00", "2026-11-21 11:01")];
         var now = At(DateTimeOffset.FromUnixTimeSeconds(Seconds("2026-11-21 11:45")));
-        var planner = new RetentionPlanner(new KeepRules { Last = 1 }, now, TimeZoneInfo.Utc) { IsWatched = isWatched };
+        var planner = new RetentionPlanner(new KeepRules { Last = 1 }, now, TimeZoneInfo.Utc);
         Snapshot[] snapshots = [.. Enumerable.Range(1, 4).Select(n => new Snapshot { Number = n, Run = "run", Time = Now, IsComplete = true })];
 
-        var keeps = planner.PlanSnapshots(snapshots, spans);
+        var keeps = planner.PlanSnapshots(snapshots, spans, isWatched);
 
         Assert.Equal(expected, string.Join(' ', keeps.Select((keep, i) => ((char)((keep ? 'A' : 'a') + i)).ToString())));
     }
