@@ -26,6 +26,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _writtenSince = [];
     private readonly HashSet<TreePath> _missingDirectories = [];
     private readonly HashSet<TreePath> _newDirectories = [];
+    private readonly List<(BaselineEntry Saved, long Born)> _shrunk = [];
+    private long? _firstRestored;
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
     private long _lackingWithoutCopy;
@@ -59,6 +61,12 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
+        // What an installation has made before the restore was in its way, and is no later state of the saved file.
+        foreach (var (saved, _) in _shrunk.Where(one => one.Born < _firstRestored))
+        {
+            _older[saved.Path] = saved;
+            _writtenSince.Add(saved.Path);
+        }
         vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
@@ -157,6 +165,13 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         {
             if (entry.IsDirectory && wanted is not null)
                 _hasOlderDirectories |= OlderStates.HasEarlierTime(entry, wanted, _common);
+            if (entry is { IsFile: true, Btime: not 0 } && wanted is not null && IsAnother(entry, wanted))
+            {
+                if (age == EntryAge.Same)
+                    _firstRestored = Math.Min(_firstRestored ?? long.MaxValue, entry.Btime);
+                else if (age == EntryAge.Newer && entry.Size < wanted.Size / 2 && _shrunk.Count < MaxLacking)
+                    _shrunk.Add((wanted, entry.Btime));
+            }
             if (wanted is not null && (age == EntryAge.Undated || (age == EntryAge.Newer && _wereOlder.Contains(path))))
             {
                 _older[path] = wanted;
@@ -187,8 +202,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         }
     }
 
-    private static bool IsAnother(Entry directory, BaselineEntry saved) =>
-        directory.Inode != saved.Source.Inode || (saved.Btime != 0 && directory.Btime != saved.Btime);
+    private static bool IsAnother(Entry entry, BaselineEntry saved) =>
+        entry.Inode != saved.Source.Inode || (saved.Btime != 0 && entry.Btime != saved.Btime);
 
     // A restore withholds them without root, or if it cannot trust the catalog.
     private async ValueTask<bool> LacksPrivilegesAsync(Entry entry, BaselineEntry saved, CancellationToken cancellation)

@@ -83,6 +83,30 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Single(Directory.GetFiles(Secrets));
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 0)]
+    public async Task A_small_file_that_was_in_the_way_of_the_restore_does_not_replace_the_saved_one_unasked(
+        bool isFirst,
+        int code
+    )
+    {
+        Write("home/photos/index", new string('x', 1000));
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        LoseSettings();
+        Directory.Move(At("home/photos"), At("home/burnt"));
+        if (isFirst)
+            Write("home/photos/index", "new");
+        await RunAsync("restore", "--backup", At("mnt/disk"), "--in-place");
+        if (!isFirst)
+            File.Delete(At("home/photos/index"));
+        Write("home/photos/index", "newer");
+
+        var answer = await RunAsync("backup", "photos", "../mnt/disk");
+
+        Assert.Equal((code, isFirst ? 1000 : 5), (answer.ExitCode, Read("mnt/disk/photos/index").Length));
+    }
+
     [Fact]
     public async Task A_command_does_not_wait_for_sources_that_are_all_missing()
     {
