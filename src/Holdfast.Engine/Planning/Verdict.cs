@@ -20,7 +20,7 @@ public enum RetentionReason
     /// <summary>Expired: the trash is older or larger than its limits allow.</summary>
     TrashLimit,
 
-    /// <summary>Makes room: trash that is older than a day, or was replaced again within an hour.</summary>
+    /// <summary>Makes room: trash that is older than a day or was replaced again within an hour, and a version in its grace period.</summary>
     Dispensable,
 
     /// <summary>Makes room for an update of its file: the only version of a large file, which no rule asks for.</summary>

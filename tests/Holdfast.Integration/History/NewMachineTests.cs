@@ -184,11 +184,12 @@ public sealed class NewMachineTests : IDisposable
             _lab.ConfigFile
         );
 
-        (await _lab.RunAsync("run")).Ended(0);
+        var told = (await _lab.RunAsync("run")).Ended(0).Output;
 
         var findings = (await _lab.RunAsync("findings")).Output;
         Assert.Equal($"{mode}\n", Shell.Run("stat -c %a \"$1\"", _lab.Copy("")));
         Assert.Equal(warns, findings.Contains("users can reach", StringComparison.Ordinal));
+        Assert.Equal(warns, told.Contains("users can reach", StringComparison.Ordinal));
     }
 
     private async Task<string> RunAsync(int? code, string file, string content, params string[] arguments)

@@ -26,7 +26,7 @@ internal static class AttentionReader
         if (run.State != RunState.Planned)
         {
             var active = FindingRows.Group(known.Where(one => one.IsActive(now)), now);
-            // Whoever reads only the mail of cron must learn what failed, and what is new.
+            // This output may be all that an administrator sees, so it shows failures and new warnings.
             var causes = active.Where(group => (run.Tally.Failed > 0 && group.Members[0].Finding.Severity == Severity.Error) || IsNews(group.Members[0])).Take(MaxCauses).Select(group => FindingRows.Of(group, now)).ToArray();
             return row with { Warnings = Number(active.Sum(group => group.Count)), Findings = causes.Length > 0 ? [.. notes, .. causes] : row.Findings };
         }
@@ -34,7 +34,7 @@ internal static class AttentionReader
         var groups = FindingGroups.Of(run.Planned.Where(finding => finding.Severity >= Severity.Warning && !seen.Contains((finding.Code, finding.Path))), finding => finding, _ => 0);
         return groups.Count == 0 ? row : row with { Warnings = groups.Sum(group => group.Count), Findings = [.. notes, .. groups.Take(Maximum).Select(group => FindingRows.Of(run.Job, group))] };
 
-        // The message of a run tells its error.
+        // Errors are already in the run's message, or shown as causes.
         bool IsNews(KnownFinding one) => one.Since >= run.Started && one.Finding.Severity == Severity.Warning && !Array.Exists(notes, note => note.Code == one.Finding.Code);
     }
 
