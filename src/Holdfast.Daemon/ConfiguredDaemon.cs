@@ -64,7 +64,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         _scheduler = scheduler;
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var running = scheduler.RunAsync(end.Token);
+        var running = RunJobsAsync(scheduler, end.Token, cancellation);
         try
         {
             var handler = process.Handler();
@@ -102,6 +102,17 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         if (reloaded.Config.Config is null) return false;
         logs.Log.Info("daemon", "loaded the configuration file", ("takes effect", reloaded.TakesEffect));
         return true;
+    }
+
+    // A machine that shuts down may never start again, so the changes that wait are saved first.
+    private static async Task RunJobsAsync(Scheduler scheduler, CancellationToken end, CancellationToken stop)
+    {
+        using var close = new CancellationTokenSource();
+        var running = scheduler.RunAsync(close.Token);
+        await running.WaitAsync(end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested) await scheduler.FinishAsync();
+        await close.CancelAsync();
+        await running;
     }
 
     private async Task KeepPartsAsync(Services services, Scheduler scheduler, EventPublishingSwitches switches, CancellationToken cancellation)

@@ -169,8 +169,13 @@ internal sealed class ChangingFiles(
             : (isOver || (isAnyDue && file.Last + ShortestRest <= now)) && _copied[path].At + distance(_copied[path].Size) <= now;
     }
 
-    /// <summary>Takes all waiting files.</summary>
-    public Scope TakeAll(DateTimeOffset now) => Take([.. _waiting.Keys], now);
+    /// <summary>Takes all waiting files and deletions.</summary>
+    public Scope TakeAll(DateTimeOffset now)
+    {
+        var all = Scope.Of([.. Take([.. _waiting.Keys], now).Items!, .. _deleted]);
+        _deleted.Clear();
+        return all;
+    }
 
     /// <summary>Called when these names are copied, for whichever reason.</summary>
     public void Copying(Scope scope, DateTimeOffset now)

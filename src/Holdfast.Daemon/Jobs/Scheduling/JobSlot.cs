@@ -33,6 +33,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     private readonly MissedChanges _missed = new();
     // Whether files failed whose names are unknown, and that are not tried again before the next full run.
     private bool _hasFailedFiles;
+    // Whether the daemon stops, and its last run for changes has yet to begin.
+    private bool _owesLast;
 
     public ScheduledJob Job => job;
 
@@ -91,6 +93,17 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         return due with { At = OpenAfter(due.At, now) };
     }
 
+    /// <summary>Called when the daemon stops: changes no longer wait.</summary>
+    public void Finish() => _owesLast = true;
+
+    /// <summary>The last run after <see cref="Finish"/>; null if there is none. A full scan is left to the next start.</summary>
+    public Due? LastDue(DateTimeOffset now, bool isHeld)
+    {
+        var hasChanges = Pending is null && (Changes is { Scope.IsAll: false } || (Changes is null && _changing is { Count: > 0 }));
+        var mayStart = Switch == JobSwitch.On && !isHeld && _awaits is null && !(NotBefore > now) && OpenAfter(now, now) <= now;
+        return _owesLast && hasChanges && mayStart ? new Due(now, RunTrigger.Watch, false) : null;
+    }
+
     private static RunTrigger? AtStart(ScheduledJob job)
     {
         if (job.IsOwed) return RunTrigger.After;
@@ -136,7 +149,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 
     public ActiveRun Begin(Due due, DateTimeOffset now, StartGroup? group, CancellationTokenSource cancel)
     {
-        if (_changing?.TakeForRun(now) is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
+        if ((_owesLast ? _changing?.TakeAll(now) : _changing?.TakeForRun(now)) is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
+        _owesLast = false;
         var scope = ScopeOf(due, now);
         var taken = Changes;
         Changes = null;

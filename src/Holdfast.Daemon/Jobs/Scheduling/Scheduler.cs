@@ -21,6 +21,8 @@ internal sealed class Scheduler : IJobControl
     private static readonly TimeSpan LongestSleep = TimeSpan.FromSeconds(20);
     // A busy machine may delay one or two checks, but not three in a row.
     private static readonly TimeSpan LongestSilence = 3 * LongestSleep;
+    // The unit's limit for stopping is longer.
+    private static readonly TimeSpan LongestFinish = TimeSpan.FromSeconds(20);
     private readonly Lock _lock = new();
     private readonly SchedulerParts _parts;
     private readonly Dictionary<string, JobSlot[]> _slots;
@@ -33,8 +35,10 @@ internal sealed class Scheduler : IJobControl
     private bool _isOpen;
     private TaskCompletionSource? _allEnded;
     private TaskCompletionSource? _drained;
+    private TaskCompletionSource? _finished;
     private int _reserved;
     private long _turned;
+    private long _finishingSince;
 
     /// <summary>Creates a scheduler.</summary>
     /// <exception cref="ArgumentException">Two jobs have the same name, or a job runs after itself or after one that does not exist.</exception>
@@ -190,6 +194,24 @@ internal sealed class Scheduler : IJobControl
         return drained;
     }
 
+    /// <summary>Saves the changes that watchers have reported, for a limited time, before the daemon stops. All other runs are cancelled.</summary>
+    public Task FinishAsync()
+    {
+        foreach (var watch in _watches) watch.Flush();
+        var finished = new TaskCompletionSource();
+        ActiveRun[] others;
+        lock (_lock)
+        {
+            (_finished, _finishingSince) = (finished, _parts.Time.GetTimestamp());
+            foreach (var slot in _order) slot.Finish();
+            others = [.. _order.Select(slot => slot.Running).OfType<ActiveRun>().Where(run => run.Start is not { Trigger: RunTrigger.Watch, Scope.IsAll: false })];
+            CancelRequests();
+        }
+        foreach (var run in others) run.Cancel();
+        Pump();
+        return finished.Task;
+    }
+
     /// <summary>Starts jobs again after <see cref="DrainAsync"/>, whose task is given up.</summary>
     public void EndDrain()
     {
@@ -252,6 +274,7 @@ internal sealed class Scheduler : IJobControl
     {
         var starts = new List<Action>();
         var begun = new List<(JobSlot Slot, Due Due)>();
+        TaskCompletionSource? finished;
         lock (_lock)
         {
             Volatile.Write(ref _turned, _parts.Time.GetTimestamp());
@@ -275,7 +298,7 @@ internal sealed class Scheduler : IJobControl
             {
                 slot.IsBlocked = false;
                 var held = slot.Job.After.Any(name => _slots[name].Any(before => before.IsBusy(now)));
-                var due = _drained is null ? slot.NextDue(now, held) : null;
+                var due = _drained is null && _finished is null ? slot.NextDue(now, held) : slot.LastDue(now, held);
                 if (slot.Requests.TryPeek(out var request)) ready.Add((request.Asked, slot, default, null));
                 else if (due is { } found && found.At <= now) ready.Add((found.At, slot, found, null));
                 else if (due?.At < wake) wake = due.Value.At;
@@ -301,9 +324,13 @@ internal sealed class Scheduler : IJobControl
                 foreach (var (slot, due) in together) starts.Add(Begin(slot, due, group, now));
             }
             if (_reserved == 0 && _reservations.Count == 0 && _order.All(slot => slot.Running is null && slot.Requests.Count == 0)) _drained?.TrySetResult();
+            var left = LongestFinish - _parts.Time.GetElapsedTime(_finishingSince);
+            finished = left <= TimeSpan.Zero || _order.All(slot => slot.Running is null) ? _finished : null;
+            if (_finished is not null && finished is null) wake = now + left;
             _timer!.Change(wake - now, Timeout.InfiniteTimeSpan);
         }
         foreach (var start in starts) start();
+        finished?.TrySetResult();
     }
 
     private Action Grant(StoreReservation reservation)
@@ -428,14 +455,21 @@ internal sealed class Scheduler : IJobControl
             _allEnded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             underWay = [.. _order.Where(slot => slot.Running is not null).Select(slot => slot.Running!)];
             if (underWay.Count == 0) _allEnded.SetResult();
-            foreach (var request in _order.SelectMany(slot => slot.Requests)) request.End.TrySetCanceled(CancellationToken.None);
-            foreach (var reservation in _reservations) reservation.Granted.TrySetCanceled(CancellationToken.None);
+            CancelRequests();
         }
         foreach (var run in underWay) run.Cancel();
         await _allEnded.Task;
         Task[] runs;
         lock (_lock) runs = [.. _runs];
         await Task.WhenAll(runs);
+    }
+
+    private void CancelRequests()
+    {
+        foreach (var slot in _order)
+            while (slot.Requests.TryDequeue(out var request)) request.End.TrySetCanceled(CancellationToken.None);
+        foreach (var reservation in _reservations) reservation.Granted.TrySetCanceled(CancellationToken.None);
+        _reservations.Clear();
     }
 
     private Task OnThreads(Func<Task> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _parts.Threads).Unwrap();

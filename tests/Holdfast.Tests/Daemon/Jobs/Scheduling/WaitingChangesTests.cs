@@ -35,6 +35,61 @@ public sealed class WaitingChangesTests : IDisposable
     }
 
     [Fact]
+    public void Before_the_daemon_stops_one_more_run_saves_all_that_waits()
+    {
+        _stage.Change("lab", "upload", new FileActivity(50_000_000, IsOpen: true));
+        var finished = Finish();
+
+        Assert.Equal(["a Watch upload"], _stage.Fresh());
+        _stage.Change("lab", "later");
+        Assert.False(finished.IsCompleted);
+        _stage.Succeed("a");
+
+        Assert.True(finished.IsCompleted);
+        Assert.Empty(_stage.Fresh());
+    }
+
+    [Fact]
+    public void The_last_run_follows_a_current_one_and_has_twenty_seconds()
+    {
+        ChangeQuietFile();
+        _stage.Change("lab", "later");
+        var finished = Finish();
+        Assert.False(_stage.Of("a").Cancellation.IsCancellationRequested);
+        _stage.Succeed("a");
+        _stage.Advance(19);
+
+        Assert.Equal(["a Watch quiet", "a Watch later"], _stage.Fresh());
+        Assert.False(finished.IsCompleted);
+        _stage.Advance(1);
+        Assert.True(finished.IsCompleted);
+    }
+
+    [Fact]
+    public void A_full_scan_does_not_delay_the_stop()
+    {
+        _stage.Lose("lab");
+        _stage.Change("lab", "later");
+        var finished = Finish();
+        var scan = _stage.Of("a");
+
+        Assert.True(scan.Cancellation.IsCancellationRequested);
+        _stage.Do(() => scan.End.SetCanceled(scan.Cancellation));
+        Assert.True(finished.IsCompleted);
+        Assert.Equal(["a Watch all"], _stage.Fresh());
+    }
+
+    [Fact]
+    public void A_paused_job_has_no_last_run()
+    {
+        _stage.Do(() => _stage.Scheduler.Pause("a"));
+        _stage.Change("lab", "later");
+
+        Assert.True(Finish().IsCompleted);
+        Assert.Empty(_stage.Fresh());
+    }
+
+    [Fact]
     public void A_large_file_that_waits_delays_no_other_and_their_run_is_behind()
     {
         _stage.Change("lab", "upload", new FileActivity(50_000_000, IsOpen: true));
@@ -90,6 +145,13 @@ public sealed class WaitingChangesTests : IDisposable
         Assert.NotNull(missed);
         Assert.Same(missed, _stage.Of("a").Start.Missed);
         Assert.False(IsBehind);
+    }
+
+    private Task Finish()
+    {
+        Task finished = null!;
+        _stage.Do(() => finished = _stage.Scheduler.FinishAsync());
+        return finished;
     }
 
     private void ChangeQuietFile()
