@@ -9,13 +9,13 @@ public sealed class BusyGitDirectories
     // The changes that a watching run saves are collected before it starts.
     private const long MarginSeconds = 60;
     private readonly HashSet<TreePath> _objects = [];
-    private readonly HashSet<TreePath> _packed = [];
+    private readonly List<(TreePath File, Operation Branch)> _packed = [];
 
     /// <summary>The directories with their objects. Some may not exist.</summary>
     public IReadOnlyCollection<TreePath> Objects => _objects;
 
-    /// <summary>The files into which references may have been packed since the scan. Some may not exist.</summary>
-    public IReadOnlyCollection<TreePath> Packed => _packed;
+    /// <summary>Branches and tags that were gone at their turn, each with the file into which git packs it.</summary>
+    public IReadOnlyList<(TreePath File, Operation Branch)> Packed => _packed;
 
     /// <summary>The git directory of a branch or tag that was gone at its turn; null for any other outcome.</summary>
     public static TreePath? OfVanished(Outcome outcome) =>
@@ -31,8 +31,14 @@ public sealed class BusyGitDirectories
         if (OfVanished(outcome) is { } git)
         {
             _objects.Add(git.Child("objects"u8));
-            _packed.Add(git.Child("packed-refs"u8));
+            _packed.Add((git.Child("packed-refs"u8), outcome.Operation));
         }
+        // An object that was gone at its turn is in a new pack.
+        if (
+            outcome is { HasVanished: true, Operation.Path: { Depth: > 2, Parent.Parent: var above } }
+            && IsObjects(above)
+        )
+            _objects.Add(above);
         if (
             outcome is not { Kind: OutcomeKind.Done, SourceRead: { IsFile: true } file }
             || FileTimes.LastChange(file) / 1_000_000_000 < started.ToUnixTimeSeconds() - MarginSeconds
@@ -41,6 +47,8 @@ public sealed class BusyGitDirectories
         foreach (var path in outcome.Operation.Path.AndAbove().Where(IsReference))
             _objects.Add(path.Parent.Child("objects"u8));
     }
+
+    private static bool IsObjects(TreePath path) => path.Name.SequenceEqual("objects"u8);
 
     private static bool IsOfBranches(TreePath path) =>
         path.Depth > 1

@@ -50,7 +50,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         catch (StoreException) { return []; }
     }
 
-    /// <summary>Returns the operations that copy the objects which some git repositories have got since the scan.</summary>
+    /// <summary>Returns the operations that copy the objects and packed references which some git repositories have got since the scan.</summary>
     public async ValueTask<IReadOnlyList<Operation>> FindGitObjectsAsync(BusyGitDirectories git, CancellationToken cancellation)
     {
         if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
@@ -59,8 +59,16 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             foreach (var objects in git.Objects)
                 if (await source.StatAsync(objects.Parent.Child("HEAD"u8), cancellation) is { IsFile: true }) found.Add(new ScopeItem(objects, true));
-            if (found.Count > 0) found.AddRange(git.Packed.Select(file => new ScopeItem(file, false)));
-            return found.Count == 0 ? [] : await PlanAsync(request with { Scope = Scope.Of(found) }, entry => IsSmall(entry) && !entry.Path.Name.StartsWith("tmp_"u8), cancellation);
+            if (found.Count == 0) return [];
+            found.AddRange(git.Packed.Select(one => new ScopeItem(one.File, false)).Distinct());
+            var copies = await PlanAsync(request with { Scope = Scope.Of(found) },
+                entry => (entry.IsDirectory || entry.Links == 1) && !entry.Path.Name.StartsWith("tmp_"u8), cancellation);
+            // Git prefers the file of a reference to its packed state, so the saved file must leave the snapshot.
+            var saved = copies.Select(copy => copy.Path).ToHashSet();
+            var outdated = git.Packed.Where(one => saved.Contains(one.File) && one.Branch.Baseline is { GoneAt: 0 })
+                .Select(one => one.Branch with { Seq = FirstNumber + _count++, Kind = OperationKind.Vacate, Source = null, Reason = "packed by git" }).ToList();
+            outdated.ForEach(_found.Add);
+            return [.. copies, .. outdated];
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }

@@ -41,6 +41,50 @@ public sealed class BusyGitTests
     }
 
     [Theory]
+    [InlineData("refs/heads/main", "packed-refs")]
+    [InlineData("objects/aa/two", "objects/pack/new.pack")]
+    public async Task What_git_packs_before_its_turn_is_in_the_snapshot_only_as_packed(string loose, string packed)
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(
+            lab.Source,
+            "git/HEAD = h\ngit/objects/pack/old.pack = 1\ngit/objects/aa/one = 1\ngit/refs/heads/main = o"
+        );
+        var request = lab.Request(new MirrorRules { IsBackup = true }) with { KeepsVersions = true };
+        await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+        var git = $"{lab.Root}/source/git";
+        File.WriteAllText($"{git}/{loose}", "newer");
+        request = lab.Request(new MirrorRules { IsBackup = true }) with
+        {
+            KeepsVersions = true,
+            MayStream = false,
+            BeforeChanges = Pack,
+        };
+
+        await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+
+        var copies = await lab.State.Versions.CopiesAsync(
+            lab.Destination.Facts.Name,
+            TestContext.Current.CancellationToken
+        );
+        var saved = await lab
+            .State.Baselines.ReadAsync(copies[0].Pair, Scope.All, TestContext.Current.CancellationToken)
+            .Where(row => row.GoneAt == 0)
+            .Select(row => $"{row.Path}")
+            .ToListAsync(TestContext.Current.CancellationToken);
+        Assert.Contains($"git/{packed}", saved);
+        Assert.DoesNotContain($"git/{loose}", saved);
+
+        ValueTask Pack(CancellationToken cancellation)
+        {
+            using (var file = File.Create($"{git}/{packed}"))
+                file.SetLength(packed == "packed-refs" ? 100 : 65 << 20);
+            File.Delete($"{git}/{loose}");
+            return default;
+        }
+    }
+
+    [Theory]
     [InlineData("site/.git", "refs/heads/main", true)]
     [InlineData("bare", "refs/heads/main", true)]
     [InlineData("site/.git", "index", true)]
