@@ -178,7 +178,15 @@ internal sealed class PurgeTargets(
             foreach (var copy in copies.Where(one => one.Destination == store))
             {
                 var tree = new SavedTree(records, [new SavedPart(copy, null)]);
-                if ((await RecordedNames.ReadAsync(records, tree, cancellation)).PathOf(location) is { } top)
+                // The source may have moved since, so its name counts as well as its location.
+                TreePath?[] tops =
+                [
+                    (await RecordedNames.ReadAsync(records, tree, cancellation)).PathOf(location),
+                    copy.Source == own.Store ? TreePath.Root
+                    : SourceList.StoresOf(copy.Source).Contains(own.Store) ? TreePath.From(own.Store)
+                    : (TreePath?)null,
+                ];
+                foreach (var top in tops.OfType<TreePath>())
                     found.Add(new PurgeTarget(store, new StorePath(copy.Source, SourceList.Join(top, own.Path))));
             }
         }

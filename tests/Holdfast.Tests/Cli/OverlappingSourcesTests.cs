@@ -118,9 +118,27 @@ public sealed class OverlappingSourcesTests : IDisposable
         await AssertPurgedAsync();
     }
 
-    private async Task AssertPurgedAsync()
+    [Fact]
+    public async Task A_purge_reaches_a_former_store_after_its_source_has_moved()
     {
-        var plans = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", $"{Docs}/gone", "--json"));
+        Configure("other", "docs");
+        await _stage.RunAsync(ExitCode.Done, "run");
+        File.Delete($"{Docs}/gone");
+        Directory.Move(Docs, _stage.Place("moved"));
+        Configure("docs", "other");
+        _stage.Write(
+            "holdfast.yaml",
+            _stage.Read("holdfast.yaml").Replace("data/docs", "moved", StringComparison.Ordinal)
+        );
+
+        await AssertPurgedAsync("docs:gone");
+    }
+
+    private async Task AssertPurgedAsync(string? path = null)
+    {
+        var plans = BackupFixture.Rows(
+            await _stage.RunAsync(ExitCode.Refused, "purge", path ?? $"{Docs}/gone", "--json")
+        );
         foreach (var run in plans.Where(row => row.GetProperty("type").GetString() == "run"))
             await _stage.RunAsync(ExitCode.Done, "approve", $"{run.GetProperty("id")}");
 
