@@ -225,7 +225,7 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
         var recovery = new Recovery(new SystemAccounts(), context.IsRoot, context.Time);
         try
         {
-            var back = await ArchiveSource.ReadAsync(from, wish.Store, wish.Machine, wish.At, Sources(from, null) with { Environment = new Dictionary<string, string>(), Flags = new Dictionary<string, string>() }, wish.Passphrase,
+            var back = await ArchiveSource.ReadAsync(from, wish.Store, wish.Keys, wish.Machine, wish.At, Sources(from, null) with { Environment = new Dictionary<string, string>(), Flags = new Dictionary<string, string>() }, wish.Passphrase,
                 read => recovery.RecoverAsync(read, file, directory, wish.MayReplace, wish.IsDry, cancellation), wish.Note, context.Time, cancellation);
             foreach (var written in back.Written) wish.Note($"{(wish.IsDry ? "would write" : back.InTheWay.Count > 0 ? "not written" : "written")}: {written}");
             foreach (var path in back.Moved) wish.Note($"relative path: {path.Field} is {path.Now} now, and was {path.Before}");

@@ -8,6 +8,9 @@ internal sealed record RecoverOptions(string From, string Passphrase)
     /// <summary>The store of a configuration that has several.</summary>
     public string? Store { get; init; }
 
+    /// <summary>Key files of the store, if Holdfast encrypts it.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
     /// <summary>The machine, when there are several.</summary>
     public string? Machine { get; init; }
 

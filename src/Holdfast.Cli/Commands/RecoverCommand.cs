@@ -17,6 +17,7 @@ internal static class RecoverCommand
         var from = new Option<string>("--from") { Description = "Archive file, directory with archives, sftp://USER@HOST/PATH, s3://BUCKET/PREFIX?region=R, or a .yaml file that defines the store.", HelpName = "PLACE", Required = true };
         var store = new Option<string?>("--store") { Description = "Store to use, if the .yaml file defines several.", HelpName = "NAME" };
         var machine = new Option<string?>("--machine") { Description = "Machine to recover, if there are archives of several.", HelpName = "NAME" };
+        var keys = new Option<string[]>("--key") { Description = "Key file, if the archives are in an encrypted store; repeat it for older keys.", HelpName = "FILE" };
         var at = new Option<string?>("--at")
         {
             Description = "Read a bucket with versioning as it was at this time, such as before an attack.",
@@ -25,13 +26,14 @@ internal static class RecoverCommand
         var passphrase = new Option<string?>("--passphrase-file") { Description = "File whose first line is the passphrase; - reads standard input. Default: prompt.", HelpName = "FILE" };
         var force = new Option<bool>("--force") { Description = "Rename existing files and continue, without asking." };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command("recover", "Recover Holdfast's own configuration, state and keys from a self-backup.") { from, store, machine, at, passphrase, force, dryRun };
+        var command = new Command("recover", "Recover Holdfast's own configuration, state and keys from a self-backup.") { from, store, keys, machine, at, passphrase, force, dryRun };
         command.SetAction(async (parse, cancellation) =>
         {
             var screen = globals.Screen(parse);
             var wish = new RecoverOptions(parse.GetRequiredValue(from), Passphrase(globals.Context, parse.GetValue(passphrase), screen))
             {
                 Store = parse.GetValue(store), Machine = parse.GetValue(machine), IsDry = parse.GetValue(dryRun),
+                Keys = [.. (parse.GetValue(keys) ?? []).Select(globals.Context.FullPath)],
                 ConfigFile = parse.GetValue(globals.Config) ?? globals.Context.Variable("HOLDFAST_CONFIG"),
                 StateDirectory = parse.GetValue(globals.State) ?? globals.Context.Variable("HOLDFAST_STATE"),
                 At = parse.GetValue(at) is { } text

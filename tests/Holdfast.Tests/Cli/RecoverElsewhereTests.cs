@@ -46,6 +46,27 @@ public sealed class RecoverElsewhereTests : IDisposable
         Assert.False(File.Exists(Place("relative.secret")));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task An_archive_in_an_encrypted_store_is_read_with_its_key()
+    {
+        _directory.Make("disk");
+        await File.WriteAllTextAsync(Place("paper"), "nine words that nobody else would put together\n", TestContext.Current.CancellationToken);
+        File.SetUnixFileMode(Place("paper"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        await RunAsync("key", "create", "disk.key");
+        await File.WriteAllTextAsync(Place("holdfast.yaml"), """
+            stores:
+              disk: { kind: local, path: disk, encrypt: { key: "file:disk.key" } }
+            jobs:
+              own: { kind: self-backup, to: [disk], passphrase: "file:paper" }
+            """, TestContext.Current.CancellationToken);
+        await RunAsync("run", "own", "--config", "holdfast.yaml", "--state", "state");
+
+        await RunAsync("recover", "--from", "disk", "--key", "disk.key", "--passphrase-file", "paper", "--config", "test/c.yaml", "--state", "test/state");
+
+        Assert.Equal(File.ReadAllText(Place("disk.key")), File.ReadAllText(Place("test/disk.key")));
+    }
+
     private string Place(string name) => Path.Combine(_directory.Path, name);
 
     private async Task<string> RunAsync(params string[] arguments)

@@ -14,6 +14,7 @@ internal static class ArchiveSource
     /// </summary>
     /// <param name="from">What was said; a path is absolute.</param>
     /// <param name="store">The store of a configuration that has several; null for the only one.</param>
+    /// <param name="keys">Key files of an encrypted store that is named by its location.</param>
     /// <param name="machine">Only archives of a machine; null for the one there is.</param>
     /// <param name="at">Reads the store as its server kept it at this time; null for now.</param>
     /// <param name="sources">How configurations are read.</param>
@@ -24,8 +25,10 @@ internal static class ArchiveSource
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="JobException">There is none, or it must be said which; the message says so.</exception>
     /// <exception cref="EncryptionException">None can be opened.</exception>
-    public static async Task<T> ReadAsync<T>(string from, string? store, string? machine, DateTimeOffset? at, ConfigSources sources, string passphrase, Func<Func<Stream, Task>, Task<T>> take, Action<string> note, TimeProvider time, CancellationToken cancellation)
+    public static async Task<T> ReadAsync<T>(string from, string? store, IReadOnlyList<string> keys, string? machine, DateTimeOffset? at, ConfigSources sources, string passphrase, Func<Func<Stream, Task>, Task<T>> take, Action<string> note, TimeProvider time, CancellationToken cancellation)
     {
+        if (keys.Count > 0 && File.Exists(from))
+            throw new JobException($"{from} is a file; --key needs the directory or URL of an encrypted store");
         if (File.Exists(from) && !IsYaml(from))
         {
             if (at is not null) throw new JobException($"{from} is one archive; --at needs a bucket with versioning");
@@ -35,7 +38,7 @@ internal static class ArchiveSource
                 await Archive.OpenAsync(file, plain, passphrase, cancellation);
             });
         }
-        var config = Read(from, sources);
+        var config = Read(from, keys, sources);
         var name = store ?? (config.Stores is [var only] ? only.Name : throw new JobException($"{from} has several stores; choose one with --store {string.Join(" | ", config.Stores.Select(one => one.Name))}"));
         var stores = new StoreOpener(config, time);
         await using var opened = at is { } moment
@@ -66,9 +69,9 @@ internal static class ArchiveSource
         throw new EncryptionException(first!.Message + earlier, first);
     }
 
-    private static HoldfastConfig Read(string from, ConfigSources sources) => IsYaml(from)
+    private static HoldfastConfig Read(string from, IReadOnlyList<string> keys, ConfigSources sources) => IsYaml(from)
         ? StoreLocation.Load(sources with { File = from })
-        : StoreLocation.Load(from, "from", sources with { File = "--from" }, [], null);
+        : StoreLocation.Load(from, "from", sources with { File = "--from" }, keys, null);
 
     private static bool IsYaml(string from) => from.EndsWith(".yaml", StringComparison.OrdinalIgnoreCase) || from.EndsWith(".yml", StringComparison.OrdinalIgnoreCase);
 }
