@@ -73,10 +73,7 @@ internal static class SnapshotFindings
         var findings = new List<Finding>();
         foreach (var part in tree.Parts)
         {
-            var first = (await Questions.OpenAsync(state, part.Copy.Pair.Job, store.Name, cancellation))
-                .Select(question => question.First)
-                .Where(run => run.IsTo(store) && run.Reasons.HasFlag(RunReasons.Overwritten))
-                .MinBy(run => run.Started);
+            var first = await Questions.FindMassChangeAsync(state, part.Copy.Pair.Job, store, cancellation);
             if (
                 first is null
                 || (part.Found?.Snapshot is { } read && read.Run != first.Id && read.Time <= first.Started)

@@ -84,6 +84,9 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
+    /// <summary>The run that saved a mass change which nobody has approved; null if there is none.</summary>
+    public string? MassChange { get; init; }
+
     /// <summary>Whether files are missing from a recreated directory. They may not have been restored yet.</summary>
     public bool MayBeUnrestored { get; init; }
 
@@ -227,8 +230,9 @@ public static class PlanGuard
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
             + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
-            + "If these are your own changes, approve the run. "
-            + $"To get them back, run: {command}";
+            + (plan.FirstRun.MassChange is { } run
+                ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run. Only if that change was intended, run: {command}"
+                : $"If these are your own changes, approve the run. To get them back, run: {command}");
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

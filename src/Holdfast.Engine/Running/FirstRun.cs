@@ -108,6 +108,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
             Unprivileged = _unprivileged,
+            MassChange = (
+                await Questions.FindMassChangeAsync(state, pair.Job, request.Destination.Facts, cancellation)
+            )?.Id,
             MayBeUnrestored =
                 lacking > 0
                 && _lacking.Keys.Any(path =>

@@ -42,6 +42,11 @@ public static class Questions
         return latest.Count == 0 ? null : new Question((await SameAsync(state, latest[0], 1, cancellation, oldestFirst: true))[0], latest[0]);
     }
 
+    /// <summary>The first run that saved a mass change to a store which nobody has approved; null if there is none.</summary>
+    public static async ValueTask<RunRecord?> FindMassChangeAsync(IStateDb state, string job, StoreFacts store, CancellationToken cancellation) =>
+        (await OpenAsync(state, job, store.Name, cancellation)).Select(question => question.First)
+            .Where(run => run.IsTo(store) && run.Reasons.HasFlag(RunReasons.Overwritten)).MinBy(run => run.Started);
+
     /// <summary>Whether a job's copy has an open question.</summary>
     /// <param name="state">The state.</param>
     /// <param name="run">A run to the copy.</param>

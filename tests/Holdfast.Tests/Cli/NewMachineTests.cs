@@ -108,6 +108,31 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_rollback_the_first_run_warns_of_the_mass_change_in_the_last_snapshot()
+    {
+        _stage.Write(
+            "holdfast.yaml",
+            _stage.Read("holdfast.yaml").Replace("max-overwrite: none", "", StringComparison.Ordinal)
+        );
+        foreach (var (text, code) in new[] { ("work", ExitCode.Done), ("encrypted", ExitCode.Refused) })
+        {
+            for (var i = 0; i < 150; i++)
+                _stage.Write($"data/{i}", text);
+            await _stage.RunAsync(code, "run");
+            _stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+        Directory.Move(_stage.Place("data"), _stage.Place("attacked"));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--in-place");
+
+        for (var run = 0; run < 2; run++)
+        {
+            var refusal = await _stage.RunAsync(ExitCode.Refused, "run");
+            Assert.Contains("If you have gone back to before it, approve", refusal, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_run_of_a_source_from_an_older_copy_does_not_make_that_copy_the_newest()
     {
         Configure("save", "data", "data", "[one, two]");
