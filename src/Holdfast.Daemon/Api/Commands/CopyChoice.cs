@@ -300,6 +300,19 @@ internal static class CopyChoice
         );
         foreach (var (part, store) in parts)
         {
+            if (
+                parts.Count > 1
+                && copies.Count > 0
+                && call.Services.Config.FindStore(store) is { Dumps: not null } dumps
+            )
+            {
+                var target = dumps.Kind == "command" ? "DIRECTORY" : store;
+                await call.Sink.OutputAsync(
+                    $"Not restored: {store} is no directory. Use: holdfast restore {copies[0].Store}:{store} --to {target}",
+                    cancellation
+                );
+                continue;
+            }
             try
             {
                 if (
