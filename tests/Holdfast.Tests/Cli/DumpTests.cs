@@ -354,6 +354,68 @@ public sealed class DumpTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
+    public async Task A_database_that_is_emptied_or_excluded_by_a_pattern_for_files_is_named()
+    {
+        var server = StartPostgres();
+        foreach (var name in new[] { "shop", "tmpl", "test" })
+        {
+            Psql(server, "postgres", $"create database {name}");
+            Psql(server, name, "create table t as select generate_series(1, 100000)");
+        }
+        Configure($"kind: postgres, host: {server}", keep: ", exclude: ['tmp*', /test.sql]");
+
+        var first = await RunAsync(true, "run", "j");
+        Psql(server, "shop", "drop table t");
+        var second = await RunAsync(true, "run", "j");
+
+        Assert.Contains("tmpl.sql: this dump is not saved", first, StringComparison.Ordinal);
+        Assert.DoesNotContain("test.sql", first, StringComparison.Ordinal);
+        Assert.Contains("shop.sql: it had 5", second, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_dump_of_a_server_that_fails_is_tried_again()
+    {
+        var server = StartPostgres();
+        Psql(
+            server,
+            "postgres",
+            "create role reader login; grant select on pg_authid to reader; create table t (i int)"
+        );
+        Configure($"kind: postgres, host: {server}, user: reader");
+        await using var process = Open();
+
+        var runs = await process.Services.Runner.RunAsync(
+            "j",
+            RunTrigger.Command,
+            Scope.All,
+            false,
+            null,
+            Cancellation
+        );
+
+        Assert.True(runs[0].MayPass);
+        Assert.Equal([TreePath.From("postgres.sql")], runs[0].Failing);
+    }
+
+    [Fact]
+    public async Task A_list_with_dumps_is_restored_without_them()
+    {
+        var file = Path.Combine(_directory.Make("www"), "index");
+        File.WriteAllText(file, "text");
+        Configure($"kind: local, path: {Place("www")}", from: "[db, other]");
+        await RunAsync(true, "run", "j");
+        File.Delete(file);
+
+        var told = await RunAsync(true, "restore", "[db, other]:.", "--at", "last");
+
+        Assert.Equal("text", File.ReadAllText(file));
+        Assert.Contains("Use: holdfast restore disk:other --to DIRECTORY", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
     public async Task Event_triggers_and_functions_without_a_schema_do_not_stop_a_load()
     {
         var server = StartPostgres();

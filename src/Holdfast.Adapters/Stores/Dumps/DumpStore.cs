@@ -66,16 +66,8 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
             .Select(path => FileOf(path, 0));
         files = [.. files, .. hidden];
         files.Sort(CanonicalOrder.Compare);
-        if (files.Count > 0 && !files.Exists(file => request.Filters.DecideFromRoot(file.Path, false).Included))
-            request.Warn?.Invoke(
-                new Finding(
-                    "dumps-excluded",
-                    Severity.Warning,
-                    TreePath.Root,
-                    $"nothing of {Facts.Name} is saved, because the filters of the job exclude all its dumps, such as {files[^1].Path}",
-                    "begin a pattern with the name of the source that it is meant for, as in /www/**.sql"
-                )
-            );
+        foreach (var excluded in FindExcluded(files, request.Filters))
+            request.Warn?.Invoke(excluded);
         foreach (var entry in files.Prepend(Root))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -139,6 +131,39 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         }
     }
 
+    // The filters of a job with several sources are mostly meant for its files.
+    private IEnumerable<Finding> FindExcluded(List<Entry> files, FilterSet filters)
+    {
+        var excluded = files
+            .Select(file => (file.Path, Decision: filters.DecideFromRoot(file.Path, false)))
+            .Where(one => !one.Decision.Included)
+            .ToList();
+        if (excluded.Count > 0 && excluded.Count == files.Count)
+            return
+            [
+                Excluded(
+                    TreePath.Root,
+                    $"nothing of {Facts.Name} is saved, because the filters of the job exclude all its dumps, such as {files[^1].Path}"
+                ),
+            ];
+        return excluded
+            .Where(one => one.Decision.Rule?.Text.EndsWith(".sql", StringComparison.Ordinal) == false)
+            .Select(one => Excluded(one.Path, $"this dump is not saved, because of the filter {one.Decision.Rule}"));
+
+        static Finding Excluded(TreePath path, string message) =>
+            new(
+                "dumps-excluded",
+                Severity.Warning,
+                path,
+                message,
+                "begin a pattern with the name of the source that it is meant for, as in /www/**.sql"
+            );
+    }
+
+    // A server that restarts, or a deadlock with a migration, ends a dump that succeeds soon after.
+    private StoreFault FaultOf(TreePath path) =>
+        source is DatabaseServer && !source.Gaps.ContainsKey(NameOf(path)) ? StoreFault.Transient : StoreFault.Other;
+
     private static string NameOf(TreePath path) => Encoding.UTF8.GetString(path.Bytes);
 
     private Entry FileOf(TreePath path, long size) =>
@@ -157,7 +182,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         new(Facts.Name, path, StoreFault.Denied, $"{Facts.Kind} stores can only be read");
 
     private StoreException Failed(TreePath path, ProgramException cause) =>
-        new(Facts.Name, path, StoreFault.Other, cause.Message, cause)
+        new(Facts.Name, path, FaultOf(path), cause.Message, cause)
         {
             Advice = source.Gaps.GetValueOrDefault(NameOf(path)) is { } gap
                 ? $"the last complete dump is kept; {gap.Advice}, or exclude {path} to do without it"
