@@ -55,6 +55,22 @@ public sealed class ApplicationSchemaTests : IDisposable
 
     public void Dispose() => _lab.Dispose();
 
+    [Fact]
+    public async Task A_link_to_a_database_elsewhere_is_named()
+    {
+        const string Script = """
+            cd "$1"; for file in own.db ../far.db; do sqlite3 $file 'create table games (id text primary key)'; done
+            ln -s own.db latest.db; ln -s ../far.db moved.db
+            """;
+        Shell.Run(Script, _lab.Source(""));
+        await _lab.RunAsync("run", "merge");
+
+        var findings = (await _lab.RunAsync("findings")).Output;
+
+        Assert.Contains("is a link to ../far.db", findings, StringComparison.Ordinal);
+        Assert.DoesNotContain("own.db", findings, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("save", "games.db")]
     [InlineData("merge", "all.db")]

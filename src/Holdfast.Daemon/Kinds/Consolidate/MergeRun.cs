@@ -86,7 +86,7 @@ internal sealed class MergeRun(
         CancellationToken cancellation
     )
     {
-        var (files, findings) = (new List<Entry>(), new List<Finding>());
+        var (files, links, findings) = (new List<Entry>(), new List<Entry>(), new List<Finding>());
         await foreach (
             var entry in from.ListAsync(
                 new ListRequest(scope, share is null ? job.Filters : SharedData.FiltersOf(share)),
@@ -107,7 +107,24 @@ internal sealed class MergeRun(
                 findings.Add(Unlisted(entry.Path, trouble));
             if (entry.IsFile && entry.Size >= MergeRecord.MinDatabase && !DatabaseFiles.CanBePart(entry.Path.Name))
                 files.Add(entry);
+            else if (entry.Kind == EntryKind.Symlink && scope.IsAll)
+                links.Add(entry);
         }
+        var names = files.Select(file => TreePath.Show(file.Path.Name)).ToHashSet();
+        findings.AddRange(
+            from link in links
+            let target = TreePath.Show(link.Target.Span)
+            where
+                Path.GetExtension(target) is ".db" or ".sqlite" or ".sqlite3"
+                && !names.Contains(Path.GetFileName(target))
+            select new Finding(
+                Finding.Unlisted,
+                Severity.Warning,
+                link.Path,
+                $"is a link to {target}, and links are not followed",
+                "move that database into the source, or exclude the link"
+            )
+        );
         return (files, findings);
     }
 
