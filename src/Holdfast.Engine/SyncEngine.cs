@@ -93,9 +93,21 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var records = new DestinationRecords(state, request, time);
             if (await records.Writer.CheckAsync(cancellation) is { } otherWriter)
                 return lifecycle.Run.Refused(otherWriter);
+            if (isChanging && request.HasBaseline)
+                await ForgetLostAsync(request, cancellation);
             var pair = await records.RecoverAsync(cancellation);
             var widened = request with { Scope = await WithGoneAsync(request, pair, cancellation) };
             return await steps(new SyncSteps(state, widened, lifecycle, records, pair, time) { Doubt = doubt });
+        }
+    }
+
+    // The snapshots went with the marker. Records of an archive stay, because only they tell what it should have.
+    private async Task ForgetLostAsync(RunRequest request, CancellationToken cancellation)
+    {
+        foreach (var marker in request.Before.LostMarkers(request.Destination.Facts))
+        {
+            if ((await state.Versions.CopiesToAsync(marker, cancellation)).All(copy => copy.Kind != "archive"))
+                await state.Catalogs.ForgetStoreAsync(marker, cancellation);
         }
     }
 

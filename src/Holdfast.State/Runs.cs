@@ -30,6 +30,14 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             },
             cancellation);
 
+    public ValueTask ReopenAsync(IReadOnlyList<string> runs, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                foreach (var run in runs) connection.Prepare("UPDATE runs SET open_question = 1 WHERE id = ?1 AND state = 'refused'").Bind(1, run).Run();
+            },
+            cancellation);
+
     public ValueTask MoveToEndAsync(string run, CancellationToken cancellation) => writer.ChangeAsync(connection => SteadyClock.MoveToEnd(connection, run), cancellation);
 
     public ValueTask<SteadyTime> TimeAsync(DateTimeOffset now, CancellationToken cancellation) => reader.RunAsync(connection => SteadyClock.Read(connection, now), cancellation);

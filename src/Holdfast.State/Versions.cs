@@ -199,7 +199,8 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
             Headers = known?.Describes(was) == true ? known.Headers : "",
             WasArchived = row.Int64(RunColumn + 4) != 0,
             WasDamaged = wasRepaired,
-            WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove,
+            WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove
+                || (was is { IsFile: true } && known is { Kind: EntryKind.File } && outcome.Operation.Source is { Kind: EntryKind.Symlink }),
         };
     }
 

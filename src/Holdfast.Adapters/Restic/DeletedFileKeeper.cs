@@ -99,9 +99,12 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                     continue;
             }
             else if (
-                successor is { IsDirectory: false }
-                || IsNewer(known, node)
-                || !await IsGoneAsync(child, cancellation)
+                IsNewer(known, node)
+                || !(
+                    successor is { IsDirectory: false }
+                        ? IsLinkInPlaceOf(successor, node)
+                        : await IsGoneAsync(child, cancellation)
+                )
             )
                 continue;
             if (key != name)
@@ -127,6 +130,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             }
         }
     }
+
+    private static bool IsLinkInPlaceOf(Node successor, Node node) =>
+        (NodeRows.ToEntry(node)?.Kind, NodeRows.ToEntry(successor)?.Kind) is (EntryKind.File, EntryKind.Symlink);
 
     // A snapshot that the rules keep longer has an earlier version.
     private static bool IsNewer(Node? known, Node node) =>

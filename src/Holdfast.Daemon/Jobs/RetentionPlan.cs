@@ -158,8 +158,9 @@ internal sealed record RetentionPlan(
     private async Task<IReadOnlyList<Verdict>> PlanAsync(List<Verdict> file, CancellationToken cancellation)
     {
         var (last, large) = (file[^1].Version, file.FindLast(one => one.Version.Was?.Size >= Collapse.MinSize));
+        var isDeletedFile = file.FindLast(one => one.Version.Was is { IsFile: true }) is { Version.WasDeleted: true };
         var current =
-            Rules.Last is not null || last.WasDeleted || large is not null
+            Rules.Last is not null || last.WasDeleted || isDeletedFile || large is not null
                 ? await FindAsync(last.Path, cancellation)
                 : null;
         if (current is null && !last.WasDeleted && (Rules.Last is not null || large is not null))
@@ -175,7 +176,9 @@ internal sealed record RetentionPlan(
         )
             size = 0;
         var versions = Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file;
-        var verdicts = Planner.Plan(versions, exists: current is not null, size);
+        // A link has none of the content of the file whose name it has taken.
+        var exists = current is not null && !(isDeletedFile && current.Kind == EntryKind.Symlink);
+        var verdicts = Planner.Plan(versions, exists, size);
         if (
             current is { GoneAt: 0 }
             && verdicts.FirstOrDefault(one => one.Code == RetentionReason.BeforeCollapse) is { } good

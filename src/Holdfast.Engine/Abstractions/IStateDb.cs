@@ -206,6 +206,9 @@ public interface IRuns
     /// <summary>Records the start of a run.</summary>
     ValueTask BeginAsync(RunRecord run, CancellationToken cancellation);
 
+    /// <summary>Opens the questions of runs again that a later complete run has ended.</summary>
+    ValueTask ReopenAsync(IReadOnlyList<string> runs, CancellationToken cancellation);
+
     /// <summary>Makes a run without operations the latest again, after an earlier one was recorded. Time goes on from the latest.</summary>
     ValueTask MoveToEndAsync(string run, CancellationToken cancellation);
 

@@ -34,6 +34,9 @@ public sealed record PlanFacts
     /// <summary>Files among those to be overwritten that were read and have the content of their copies: only their dates changed.</summary>
     public long TouchedFiles { get; init; }
 
+    /// <summary>For the first run of a backup, files of others in the destination that are newer than what replaces them.</summary>
+    public IReadOnlyList<TreePath> NewerInDestination { get; init; } = [];
+
     /// <summary>Whether the destination keeps what is replaced as a version, so that nothing has to wait.</summary>
     public bool KeepsVersions { get; init; }
 
@@ -125,6 +128,8 @@ public static class PlanGuard
         else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal(RunReasons.MaxDelete, bytes, true) { Doubts = new Doubts { Removals = true } });
         if (OverwritesTooMany(plan, rules))
             refusals.Add(new Refusal(RunReasons.MaxOverwrite, Message("overwrite", plan.Tally.Replaces - plan.TouchedFiles, plan.DestinationEntries, rules.MaxOverwrite), true) { Doubts = new Doubts { Replacements = true } });
+        if (plan.NewerInDestination is [_, ..] newer && !rules.MaxOverwrite.IsNone)
+            refusals.Add(new Refusal(RunReasons.MaxOverwrite, $"this first run would overwrite newer files in the destination, such as {string.Join(", ", newer)}; are source and destination swapped?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.EmptiedTopLevels.Where(directory => IsLarge(directory, plan, rules.MaxDelete)).ToArray() is { Length: > 0 } emptied)
         {
             var more = emptied.Length > 5 ? ", …" : "";
@@ -231,7 +236,7 @@ public static class PlanGuard
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
             + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
             + (plan.FirstRun.MassChange is { } run
-                ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run. Only if that change was intended, run: {command}"
+                ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run and that one. Only if that change was intended, run: {command}"
                 : $"If these are your own changes, approve the run. To get them back, run: {command}");
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }

@@ -96,8 +96,9 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         ];
         KeepCompleted(keeps, states, size, exists ? rules.Last ?? 0 : 0);
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
-        if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
-            keeps[^1] |= KeepsDeleted(last);
+        var lastFile = versions.ToList().FindLastIndex(one => one.Version.Was is { IsFile: true });
+        foreach (var i in new[] { lastFile, keeps.Length - 1 }.Where(i => !exists && i >= 0))
+            keeps[i] |= versions[i].Version.WasDeleted && KeepsDeleted(versions[i].Version.Span);
         // So does one whose name a new file has taken. Without a rule, each use of a name would stay for ever.
         bool[] isPromised =
         [

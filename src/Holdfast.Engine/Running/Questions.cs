@@ -42,6 +42,20 @@ public static class Questions
         return latest.Count == 0 ? null : new Question((await SameAsync(state, latest[0], 1, cancellation, oldestFirst: true))[0], latest[0]);
     }
 
+    /// <summary>The latest open question that holds versions, whatever other guards have asked since; null if there is none.</summary>
+    public static async ValueTask<Question?> FindHoldingAsync(IStateDb state, string job, StoreFacts store, CancellationToken cancellation) =>
+        await FindLatestAsync(state, job, store, cancellation) is var latest && latest is null or { HasSaved: true } ? latest
+            : (await OpenAsync(state, job, store.Name, cancellation)).FirstOrDefault(one => one.HasSaved && one.First.IsTo(store));
+
+    /// <summary>The runs that ask about a mass change which an approval does not answer, because it is for another guard.</summary>
+    public static async ValueTask<IReadOnlyList<RunRecord>> OutlastingAsync(IStateDb state, RunRecord approved, CancellationToken cancellation)
+    {
+        var filter = new QuestionFilter { StoreUuid = approved.DestinationUuid is "" ? null : approved.DestinationUuid };
+        var asking = (await state.Runs.QuestionsAsync(approved.Job, approved.Destination, filter, cancellation))
+            .Where(run => run.Reasons.HasFlag(RunReasons.Overwritten)).ToList();
+        return asking.Exists(run => run.PlanDigest == approved.PlanDigest) ? [] : asking;
+    }
+
     /// <summary>The first run that saved a mass change to a store which nobody has approved; null if there is none.</summary>
     public static async ValueTask<RunRecord?> FindMassChangeAsync(IStateDb state, string job, StoreFacts store, CancellationToken cancellation) =>
         (await OpenAsync(state, job, store.Name, cancellation)).Select(question => question.First)

@@ -25,6 +25,9 @@ public sealed class RunLifecycle(IStateDb state, RunRecord run, TimeProvider tim
     /// <summary>Whether it continues a run that needed approval, or was only planned.</summary>
     public bool IsApproved { get; private init; }
 
+    /// <summary>The runs whose questions stay open after this approval, although a complete run ends all others.</summary>
+    public IReadOnlyList<RunRecord> Outlasting { get; private set; } = [];
+
     /// <summary>Whether it is recorded as running, or was.</summary>
     public bool HasBegun => _recorded is not null;
 
@@ -69,6 +72,7 @@ public sealed class RunLifecycle(IStateDb state, RunRecord run, TimeProvider tim
             return;
         if (IsApproved)
         {
+            Outlasting = await Questions.OutlastingAsync(state, Run, cancellation);
             await Questions.TakePlanAsync(state, Run, cancellation);
             await state.Runs.UpdateAsync(Run, cancellation);
         }
@@ -95,6 +99,8 @@ public sealed class RunLifecycle(IStateDb state, RunRecord run, TimeProvider tim
             await Questions.KeepLatestAsync(state, result, CancellationToken.None);
         else if (IsApproved && result.State is RunState.Succeeded or RunState.Partial)
             await Questions.AnswerAsync(state, result, CancellationToken.None);
+        if (Outlasting.Count > 0)
+            await state.Runs.ReopenAsync([.. Outlasting.Select(one => one.Id)], CancellationToken.None);
         return result;
     }
 

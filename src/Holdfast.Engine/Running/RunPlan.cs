@@ -13,6 +13,7 @@ namespace Holdfast.Engine.Running;
 /// </summary>
 internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair, TimeProvider time)
 {
+    private const int MaxNamed = 3;
     private const int ChunkSize = 1000;
 
     // So many changes of permissions are stored together; each time costs a flush.
@@ -64,7 +65,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository)
             _predecessor = await repository.FindPredecessorAsync(state, request.Run.Job, cancellation);
         Streams = request is { IsReadOnly: true, PlanOnly: false }
-            || request is { MayStream: true, PlanOnly: false, WasFull: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null && await FitsAsync(cancellation));
+            || request is { MayStream: true, PlanOnly: false, WasFull: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
+                && !(MayMeetOthers && (request.Destination.Facts.HasOnlyFiles || request.Question is not null)) && await FitsAsync(cancellation));
     }
 
     /// <summary>Makes and stores the whole plan.</summary>
@@ -166,6 +168,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             DestinationEntries = EntriesOf(counts.DestinationEntries),
             KeepsVersions = request.KeepsVersions,
             Predecessor = _predecessor,
+            NewerInDestination = MayMeetOthers && pending.Replaces > 0
+                ? await PendingAsync(cancellation).Where(ReplacesNewer).Select(one => one.Path).Take(MaxNamed).ToListAsync(cancellation) : [],
             SourceFiles = counts.SourceFiles,
             BaselineFiles = counts.BaselineFiles,
             IsFull = request.Scope.IsAll && request.Claim is null,
@@ -214,6 +218,13 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         }
         return await state.Baselines.ReadAsync(known, Scope.All, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
+
+    private bool MayMeetOthers => request is { KeepsVersions: true, EmptiesSource: false, IsReadOnly: false } && pair is null or { Entries: 0 };
+
+    // An earlier copy is older than its original, or has its size.
+    private static bool ReplacesNewer(Operation operation) =>
+        operation is { Kind: OperationKind.Replace, Baseline: null, Source: { IsFile: true } file, Destination: { IsFile: true } there }
+        && there.Size != file.Size && there.Mtime > file.Mtime + 1_000_000_000;
 
     private bool IsOfOneStore => request.Source is null;
 

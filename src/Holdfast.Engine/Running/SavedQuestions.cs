@@ -12,14 +12,20 @@ internal sealed class SavedQuestions(IStateDb state, IStore store, SyncPair pair
 
     /// <summary>Writes the questions that are open after a run. Needs the store's lock.</summary>
     /// <param name="run">The run, as it is going to be recorded.</param>
+    /// <param name="outlasting">See <see cref="RunLifecycle.Outlasting"/>.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <returns>The run, with a note if the store did not take the record.</returns>
-    public async Task<RunRecord> WriteAsync(RunRecord run, CancellationToken cancellation)
+    public async Task<RunRecord> WriteAsync(
+        RunRecord run,
+        IReadOnlyList<RunRecord> outlasting,
+        CancellationToken cancellation
+    )
     {
         if (await state.Catalogs.FindAsync(pair, cancellation) is not { } catalog)
             return run;
         // A complete run that asks nothing ends all questions before it.
-        var endsEarlier = run is { WasFull: true, State: RunState.Succeeded or RunState.Partial };
+        var endsEarlier =
+            run is { WasFull: true, State: RunState.Succeeded or RunState.Partial } && outlasting.Count == 0;
         var asked = (await Questions.OpenAsync(state, run.Job, run.Destination, cancellation))
             .Select(one => one.First)
             .Where(first => first.IsTo(store.Facts) && first.PlanDigest != run.ApprovedDigest)

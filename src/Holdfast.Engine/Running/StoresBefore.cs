@@ -29,6 +29,10 @@ public sealed class StoresBefore
     /// <summary>Whether an open store had a marker, and now has only files.</summary>
     public bool HasLostMarker(StoreFacts facts) => Find(facts) is { IsMarked: true, IsForgotten: false } && facts.HasOnlyFiles;
 
+    /// <summary>The markers that an open store, which now has only files, had on the same file system.</summary>
+    public IEnumerable<string> LostMarkers(StoreFacts facts) =>
+        Seen(facts).Where(store => facts.HasOnlyFiles && store.IsMarked && store.Uuid != facts.Uuid && store.FileSystemId == facts.FileSystemId).Select(store => store.Uuid);
+
     /// <summary>Whether another store than an open one was seen under its name and location.</summary>
     public bool IsAnother(StoreFacts facts, string uuid) => uuid != facts.Uuid && Seen(facts).Any(store => store.IsMarked && store.Uuid == uuid);
 

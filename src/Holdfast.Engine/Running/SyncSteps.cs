@@ -299,7 +299,7 @@ internal sealed class SyncSteps(
         if (!request.KeepsVersions)
             return run;
         // The request was made before the catalog was read, which may have brought a question.
-        var open = await Questions.FindLatestAsync(state, run.Job, request.Destination.Facts, cancellation);
+        var open = await Questions.FindHoldingAsync(state, run.Job, request.Destination.Facts, cancellation);
         var question = new VersionQuestion(state, request with { Question = open });
         run = await question.AskAsync(run, pair!, Recorder.Replaced, facts, cancellation);
         var mayHaveEnded = open is not null && request.Scope.IsAll;
@@ -309,7 +309,11 @@ internal sealed class SyncSteps(
     /// <summary>Records in the destination which mass changes still need approval after this run.</summary>
     public async Task<RunRecord> SaveQuestionsAsync(RunRecord run, CancellationToken cancellation) =>
         pair is not null && request is { KeepsVersions: true, HasCatalog: true, IsReadOnly: false }
-            ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(run, cancellation)
+            ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(
+                run,
+                lifecycle.Outlasting,
+                cancellation
+            )
             : run;
 
     // What is moved behind a scan is missing under both names. A watcher reports that, but only later scans see it.

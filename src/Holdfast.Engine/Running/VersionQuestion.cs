@@ -72,7 +72,7 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     // Whether all open questions are about lost files, and too few of them are still lost to ask about.
     private async Task<bool> AreFilesBackAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
     {
-        var open = await Questions.OpenAsync(state, request.Run.Job, request.Run.Destination, cancellation);
+        var open = (await Questions.OpenAsync(state, request.Run.Job, request.Run.Destination, cancellation)).Where(one => one.HasSaved).ToList();
         if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~(Results | RunReasons.NotRestored)) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
         var unrestored = open.Where(one => one.First.Reasons.HasFlag(RunReasons.NotRestored)).Select(one => one.First.Started.ToUnixTimeSeconds()).ToHashSet();
         var since = (open.Min(one => one.First.Started) - Questions.Together).ToUnixTimeSeconds();

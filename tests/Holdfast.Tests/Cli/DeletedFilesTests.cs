@@ -29,6 +29,33 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.DoesNotContain("db.sql.gz", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("format: restic, password: \"file:password\"")]
+    public async Task A_file_that_is_replaced_by_a_link_stays_like_a_deleted_one(string format)
+    {
+        _stage.Write("password", "secret");
+        File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
+        _stage.Configure("keep: { days: 1 }", format);
+        _stage.Write("data/image", "moved to another disk");
+        await _stage.DayAsync();
+        for (var day = 0; day < 5; day++)
+        {
+            File.Delete(_stage.Place("data/image"));
+            File.CreateSymbolicLink(_stage.Place("data/image"), $"/mnt/{day}/image");
+            await _stage.DayAsync();
+        }
+
+        var versions = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "versions", "one:image", "--json"));
+
+        var message = versions
+            .Single(one => one.TryGetProperty("bytes", out var size) && size.GetInt64() == 21)
+            .GetProperty("message");
+        var at = $"{message}".Split("--at ")[1].Split(' ')[0];
+        await _stage.RunAsync(null, "restore", "one:image", "--at", at, "--to", "./back");
+        Assert.Equal("moved to another disk", _stage.Read("back/image"));
+    }
+
     [Fact]
     public async Task A_deleted_file_stays_for_its_time_although_a_new_one_gets_its_name()
     {
