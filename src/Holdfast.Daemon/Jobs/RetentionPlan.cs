@@ -58,7 +58,7 @@ internal sealed record RetentionPlan(
             );
         var deleter = await Deleter.OpenAsync(state, store, jobs, cancellation);
         var (bursts, incomplete, moments) = (new List<(long, long)>(), new List<IncompleteSpan>(), new List<long>());
-        var offsets = new List<(TimeSpan, long, long)>();
+        var (offsets, beginnings) = (new List<(TimeSpan, long, long)>(), new List<long>());
         foreach (var pair in deleter.Pairs)
         {
             var newest = await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation);
@@ -67,6 +67,8 @@ internal sealed record RetentionPlan(
             offsets.AddRange(
                 snapshots == AllSnapshots ? await ReadOffsetsAsync(state, pair, newest, cancellation) : []
             );
+            if (snapshots == AllSnapshots && newest is [.., var oldest])
+                beginnings.Add(oldest.Time.ToUnixTimeSeconds());
             incomplete.AddRange(IncompleteSpan.Find(newest));
             moments.AddRange(await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation));
         }
@@ -78,6 +80,7 @@ internal sealed record RetentionPlan(
             Bursts = bursts,
             Incomplete = incomplete,
             Moments = moments,
+            Beginnings = beginnings,
             Offsets = offsets,
         };
         return new RetentionPlan(state, store, rules, now, planner, deleter);

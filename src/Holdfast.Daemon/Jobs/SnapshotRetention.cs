@@ -144,6 +144,7 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             Bursts = [.. RetentionPlanner.FindBursts(newestFirst, now.Clock)],
+            Beginnings = [.. snapshots.Take(1).Select(oldest => oldest.Time.ToUnixTimeSeconds())],
             Moments = await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation),
         };
         return (snapshots, spans, planner);

@@ -36,6 +36,9 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Seconds whose state stays as if a period of a calendar rule had ended with them.</summary>
     public IReadOnlyList<long> Moments { get; init; } = [];
 
+    /// <summary>The seconds of the oldest snapshots. Each stays while a calendar rule reaches back beyond it.</summary>
+    public IReadOnlyList<long> Beginnings { get; init; } = [];
+
     /// <summary>
     /// The offsets from UTC that the job had, each for a range of seconds. Periods also end as they did then:
     /// the states at their ends in another time zone may have been deleted.
@@ -331,7 +334,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         // Nobody knows whether the last jump of the clock was a pause, so the rules hold with and without it.
         var nows = new[] { seconds, seconds - now.UnsureOf(ahead) }.Distinct().ToArray();
         var hours = nows.SelectMany(at => Enumerable.Range(0, 25).Select(n => (((at / Hour) - n) * Hour) - 1));
-        long[] ends = [.. nows.SelectMany(at => Ends(rules, at)), .. Moments];
+        long[] periods = [.. nows.SelectMany(at => Ends(rules, at))];
+        long[] ends = [.. periods, .. Beginnings.Where(first => Array.Exists(periods, end => end < first)), .. Moments];
         var complete = Incomplete.Where(one => Array.Exists(ends, one.Contains)).Select(one => one.LastComplete);
         long[] added = [.. Moments, .. complete];
         return _views[ahead] = (

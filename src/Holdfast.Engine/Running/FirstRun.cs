@@ -259,30 +259,37 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private async Task DismissRestoredAsync(CancellationToken cancellation)
     {
         var restores = await state.Runs.ListAsync(RestoreJob, MaxRestores, cancellation);
-        foreach (var run in restores.Where(run => run.IsTo(request.Source!.Facts) && !run.IsPlanOnly))
+        // Each source of a list is restored by itself, and has a directory of its name here.
+        var sources =
+            request.Joined?.Available.Select(store => (Store: store, Top: TreePath.From(store.Name)))
+            ?? [(request.Source!.Facts, TreePath.Root)];
+        var own =
+            from run in restores
+            where !run.IsPlanOnly
+            from source in sources
+            where run.IsTo(source.Store)
+            select (run, source.Top);
+        foreach (var (run, top) in own)
         {
             await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
             {
-                Dismiss(_lacking, outcome);
-                Dismiss(_older, outcome);
+                if (outcome is not { Kind: OutcomeKind.Done, Operation.Source: { } file })
+                    continue;
+                var path = SourceList.Join(top, outcome.Operation.Path);
+                Dismiss(_lacking, path, file, outcome.Hash);
+                Dismiss(_older, path, file, outcome.Hash);
                 // A restore without a snapshot returns deleted files too, but no directory of an earlier time.
-                if (
-                    run.Source == request.Destination.Facts.Name
-                    && outcome.Kind == OutcomeKind.Done
-                    && outcome.Operation.Source is not null
-                    && !_hasOlderDirectories
-                )
-                    _undeleted.Remove(outcome.Operation.Path);
+                if (run.Source == request.Destination.Facts.Name && !_hasOlderDirectories)
+                    _undeleted.Remove(path);
             }
         }
     }
 
-    private void Dismiss(Dictionary<TreePath, BaselineEntry> files, Outcome restored)
+    private void Dismiss(Dictionary<TreePath, BaselineEntry> files, TreePath path, Entry restored, ContentHash? hash)
     {
         if (
-            restored is { Kind: OutcomeKind.Done, Operation: { Source: { } file, Path: var path } }
-            && files.TryGetValue(path, out var saved)
-            && (restored.Hash?.Equals(saved.Hash) ?? (!file.IsFile || OlderStates.IsAsSaved(file, saved, _common)))
+            files.TryGetValue(path, out var saved)
+            && (hash?.Equals(saved.Hash) ?? (!restored.IsFile || OlderStates.IsAsSaved(restored, saved, _common)))
         )
             files.Remove(path);
     }

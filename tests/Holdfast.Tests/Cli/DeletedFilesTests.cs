@@ -56,6 +56,29 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Equal("moved to another disk", _stage.Read("back/image"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("format: restic, password: \"file:password\"")]
+    public async Task The_first_snapshot_stays_until_the_calendar_rules_are_filled(string format)
+    {
+        _stage.Write("password", "secret");
+        File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
+        _stage.Configure("keep: { monthly: 2 }", format);
+        foreach (var (month, isKept) in new[] { (0, true), (1, false) })
+        {
+            for (var step = 0; step < 8; step++)
+            {
+                _stage.Write("data/file", $"{month} {step}");
+                await _stage.DayAsync();
+                _stage.Time.Advance(TimeSpan.FromDays(4));
+            }
+
+            var (found, _) = await _stage.TryAsync("restore", "one:file", "--at", "1", "--to", $"./back{month}");
+            Assert.Equal(isKept, found == ExitCode.Done);
+        }
+        Assert.Equal("0 0", _stage.Read("back0/file"));
+    }
+
     [Fact]
     public async Task A_deleted_file_stays_for_its_time_although_a_new_one_gets_its_name()
     {

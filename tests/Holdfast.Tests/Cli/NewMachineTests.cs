@@ -108,6 +108,33 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_of_a_list_that_was_brought_up_to_date_may_be_edited_before_the_next_run()
+    {
+        _stage.Write(
+            "holdfast.yaml",
+            _stage
+                .Read("holdfast.yaml")
+                .Replace("from: data", "from: [data]", StringComparison.Ordinal)
+                .Replace("[one, two]", "one", StringComparison.Ordinal)
+        );
+        foreach (var text in new[] { "old", "newer" })
+        {
+            _stage.Write("data/file", text);
+            await _stage.DayAsync();
+        }
+        Directory.Move(_stage.Place("data"), _stage.Place("burnt"));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--in-place");
+        await _stage.RunAsync(ExitCode.Refused, "run");
+        await _stage.RunAsync(ExitCode.Done, "restore", "[data]:.", "--at", "last", "--update");
+        _stage.Write("data/file", "work of today");
+
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        Assert.Equal("work of today", _stage.Read("one/data/file"));
+    }
+
+    [Fact]
     public async Task After_a_rollback_the_first_run_warns_of_the_mass_change_in_the_last_snapshot()
     {
         _stage.Write(
