@@ -147,6 +147,17 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
                 + connection.Prepare("UPDATE stores SET forgotten = 1 WHERE name = ?1 AND forgotten = 0").Bind(1, name).Run() > 0,
             cancellation);
 
+    public ValueTask RetireAsync(KnownStore disk, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                connection.Prepare("DELETE FROM stores WHERE name = ?1 AND uuid = ?2").Bind(1, disk.Name).Bind(2, disk.Uuid).Run();
+                connection.Prepare("UPDATE runs SET open_question = 0 WHERE open_question AND destination_uuid = ?1").Bind(1, disk.Uuid).Run();
+                // Without an expected disk, an empty mount point would be accepted as a new one.
+                if (!disk.IsForgotten) connection.Prepare($"UPDATE stores SET forgotten = 0 WHERE {InPlace} AND seen = (SELECT max(seen) FROM stores WHERE {InPlace})").Bind(1, disk.Name).Bind(2, disk.Location).Run();
+            },
+            cancellation);
+
     private const string InPlace = "name = ?1 AND location = ?2";
 
     private static bool Exists(Connection connection, string condition, KnownStore store, string third)

@@ -34,11 +34,26 @@ internal static class StoresCommand
                 "Stop using a removable store, so that its disk can be unmounted.",
                 hasDryRun: false
             ),
+            Action(
+                globals,
+                "retire",
+                "Forget a lost or broken one of the disks that a store uses in turn.",
+                hasDryRun: true,
+                new Argument<string>("disk") { Description = "Name of the disk, as 'holdfast status' shows it." }
+            ),
         };
 
-    private static Command Action(GlobalOptions globals, string name, string about, bool hasDryRun)
+    private static Command Action(
+        GlobalOptions globals,
+        string name,
+        string about,
+        bool hasDryRun,
+        Argument? second = null
+    )
     {
         var command = new Command(name, about) { new Argument<string>("store") { Description = "Store name." } };
+        if (second is not null)
+            command.Add(second);
         if (hasDryRun)
             command.Add(GlobalOptions.DryRun());
         return globals.Forward(command, CommandNames.Stores, name);

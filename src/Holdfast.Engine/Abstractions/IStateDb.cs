@@ -446,6 +446,9 @@ public interface IKnownStores
     /// <summary>The disks that are used in turn under a name, the last used one first. Most stores have only one.</summary>
     ValueTask<IReadOnlyList<KnownDisk>> DisksAsync(string name, CancellationToken cancellation);
 
+    /// <summary>Removes one of the disks of a store, and ends its open questions.</summary>
+    ValueTask RetireAsync(KnownStore disk, CancellationToken cancellation);
+
     /// <summary>Records a store. A record without a marker never replaces one whose marker another run has written in the meantime.</summary>
     ValueTask SaveAsync(KnownStore store, CancellationToken cancellation);
 

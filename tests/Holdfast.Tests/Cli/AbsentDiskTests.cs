@@ -60,6 +60,28 @@ public sealed class AbsentDiskTests : IDisposable
     }
 
     [Fact]
+    public async Task A_retired_disk_is_no_longer_named_and_no_empty_directory_takes_its_place()
+    {
+        var (older, _, disk) = await UseBothAsync();
+        Swap();
+        Has("is connected", await _stage.RunAsync(ExitCode.Usage, "stores", "retire", "one", disk));
+        Swap();
+        await PurgeAsync("doc");
+        Has("purge-pending", await _stage.RunAsync(ExitCode.Done, "findings", "--json"));
+
+        await _stage.RunAsync(ExitCode.Done, "stores", "retire", "one", disk);
+
+        var listed = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
+        Assert.Equal([older], listed.Select(row => row.GetProperty("run").GetString()));
+        Assert.DoesNotContain(disk, await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:same", "--at", "last", "--to", "./back");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("one"), _stage.Place("unmounted"));
+        Directory.CreateDirectory(_stage.Place("one"));
+        Has("marker-missing", await _stage.RunAsync(ExitCode.StoreUnavailable, "run"));
+    }
+
+    [Fact]
     public async Task Another_store_is_preferred_to_an_older_disk()
     {
         await UseBothAsync("one, two");

@@ -1,6 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Formatting;
@@ -12,7 +13,8 @@ internal static class StoresHandler
 {
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
-        if (call.Request.Args is not ["forget" or "test" or "take-over" or "release", var name]) throw new UsageException("stores: use 'stores test NAME', 'stores forget NAME', 'stores take-over NAME' or 'stores release NAME'");
+        if (call.Request.Args is ["retire", var store, var disk]) return await RetireAsync(call, store, disk, cancellation);
+        if (call.Request.Args is not ["forget" or "test" or "take-over" or "release", var name]) throw new UsageException("stores: use 'stores test NAME', 'stores forget NAME', 'stores take-over NAME', 'stores release NAME' or 'stores retire NAME DISK'");
         var isMerged = call.Request.Args[0] == "forget" && name is ['/', ..];
         if (!isMerged && call.Services.Config.FindStore(name) is null)
             throw new UsageException($"stores: unknown store '{name}'. Stores: {string.Join(", ", call.Services.Config.Stores.Select(s => s.Name))}");
@@ -33,6 +35,26 @@ internal static class StoresHandler
         foreach (var one in names.Where(one => one.StartsWith($"{name}/", StringComparison.Ordinal)).Append(name))
             wasKnown |= await stores.ForgetAsync(one, cancellation);
         return wasKnown;
+    }
+
+    // Only records go. The catalog on the disk still has them.
+    private static async Task<ExitCode> RetireAsync(CommandCall call, string name, string label, CancellationToken cancellation)
+    {
+        var state = call.Services.State;
+        var disks = await state.Stores.DisksAsync(name, cancellation);
+        if (disks.Count < 2) throw new UsageException($"stores: {name} is no store with several disks; to replace its only one, run: holdfast stores forget {name}");
+        var disk = disks.FirstOrDefault(one => one.Name == label)?.Store
+            ?? throw new UsageException($"stores: {name} has no disk '{label}'. Disks: {string.Join(", ", disks.Select(one => one.Name))}");
+        if ((await call.Services.FindConnectedAsync(name, cancellation))?.Uuid == disk.Uuid) throw new UsageException($"stores: disk {label} is connected; disconnect it first");
+        if (!call.Has("dry-run"))
+        {
+            await state.Catalogs.ForgetStoreAsync(disk.Uuid, cancellation);
+            await state.Stores.RetireAsync(disk, cancellation);
+            await new PendingPurges(state, name, call.Services.Time).UpdateAsync([], cancellation);
+            await call.NoteAsync("retire", $"{name} {label}");
+        }
+        await call.Sink.OutputAsync($"{(call.Has("dry-run") ? "Would forget" : "Forgot")} disk {label} of {name} and its snapshots. The disk is not changed, and 'holdfast restore --backup' can still read it", cancellation);
+        return ExitCode.Done;
     }
 
     private static async Task<ExitCode> TakeOverAsync(CommandCall call, string name, CancellationToken cancellation)
