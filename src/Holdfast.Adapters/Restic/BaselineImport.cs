@@ -151,6 +151,12 @@ internal sealed class BaselineImport
         if (_snapshot.Own is not null)
             return row;
         var location = _snapshot.Paths is [var only] && !top.Path.IsRoot ? only : "/";
+        // The top of deleted files is that of a job's snapshot, with the names for the numbers in access control lists.
+        foreach (var (account, name) in (_snapshot.HasDeletedFiles ? row.Extra?.Names?.Names : null) ?? [])
+        {
+            if (_names.GetValueOrDefault(account) is "")
+                _names[account] = name;
+        }
         var above = top.Above.ToImmutableDictionary(one => one.Path, one => AccessOf(RowOf(TreePath.Root, one.Node)!));
         var extra = (row.Extra ?? new ExtraMetadata()) with
         {

@@ -12,48 +12,86 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     // These trees cannot be read from the repository before they are flushed.
     private readonly Dictionary<ObjectId, Dictionary<TreePath, Node>> _saved = [];
     private TreePath _top;
+    private List<SourceMove> _later = [];
+    private bool _isAllGone;
 
     /// <summary>Whether a tree that cannot be read counts as empty.</summary>
     public bool SkipsDamage { get; init; }
 
-    /// <summary>Saves the files that expired snapshots have and their successors lack.</summary>
-    /// <param name="expired">The snapshots with their successors, the oldest first.</param>
+    /// <summary>
+    /// Saves the files that expired snapshots have and their successors lack. Those that were kept under an earlier path
+    /// of the job follow it to its present one.
+    /// </summary>
+    /// <param name="series">The snapshots of the job.</param>
+    /// <param name="expired">Some of them with their successors, the oldest first.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    /// <returns>The snapshots to write, and those that they replace. Their trees are not flushed yet.</returns>
+    /// <returns>The snapshot to write, whose trees are not flushed yet, or null; and those that it replaces.</returns>
     /// <exception cref="DamageException">A tree cannot be read.</exception>
-    public async Task<List<(SnapshotFile New, List<SnapshotFile> Old)>> CollectAsync(
-        IEnumerable<(SnapshotFile File, SnapshotFile Next)> expired,
+    public async Task<(SnapshotFile? New, List<SnapshotFile> Old)> CollectAsync(
+        SnapshotSeries series,
+        IReadOnlyList<(SnapshotFile File, SnapshotFile Next)> expired,
         CancellationToken cancellation
     )
     {
-        var changed = new List<(SnapshotFile, List<SnapshotFile>)>();
-        foreach (var same in expired.GroupBy(one => (one.File.Host, Path: one.File.Paths[0])))
+        var (current, places) = (series.Last, series.Snapshots.Select(PlaceOf).ToHashSet());
+        var kept = open
+            .Snapshots.All.Where(one => one.HasDeletedFiles && places.Contains(PlaceOf(one)))
+            .OrderBy(one => one.Time)
+            .ToLookup(one => PlaceOf(one) == PlaceOf(current));
+        if (expired.Count == 0 && !kept.Contains(false))
+            return (null, []);
+        var moves = await SourceMove.ReadAsync(state, pair, cancellation);
+        var (layout, last) = (new TreeLayout(open, current, moves), kept[true].LastOrDefault());
+        var (tree, taken) = (last?.Tree, new List<SnapshotFile>());
+        foreach (
+            var (file, next) in kept[false]
+                .Select(one => (one, (SnapshotFile?)null))
+                .Concat(expired.Select(two => (two.File, (SnapshotFile?)two.Next)))
+        )
         {
-            var old = open
-                .Snapshots.All.Where(one => one.HasDeletedFiles && (one.Host, one.Paths[0]) == same.Key)
-                .ToList();
-            var last = old.MaxBy(one => one.Time);
-            var tree = last?.Tree;
-            foreach (var (file, next) in same)
+            try
             {
-                try
-                {
-                    _top = (await SnapshotTop.FindAsync(open.Reader, file, cancellation)).Path;
-                }
-                catch (DamageException) when (SkipsDamage)
-                {
-                    continue;
-                }
-                tree = await AddAsync(TreePath.Root, tree, file.Tree, next.Tree, null, cancellation);
+                _top = (await SnapshotTop.FindAsync(open.Reader, current, cancellation)).Path;
+                (_later, _isAllGone) = (layout.MovesAfter(file), next is null);
+                var successor = next is null ? (ObjectId?)null : await layout.ConvertAsync(next, cancellation);
+                tree = await AddAsync(
+                    TreePath.Root,
+                    tree,
+                    await layout.ConvertAsync(file, cancellation),
+                    successor,
+                    null,
+                    cancellation
+                );
+                taken.Add(file);
             }
-            if (tree is null || tree == last?.Tree)
+            catch (DamageException) when (SkipsDamage)
+            {
                 continue;
-            // It must never be what 'restic restore latest' returns.
-            var time = new[] { same.Max(one => one.File.Time), last?.Time.AddTicks(10) ?? default }.Max();
-            changed.Add((SnapshotFile.OfDeletedFiles(time, tree.Value, same.Key.Host, same.Key.Path), old));
+            }
         }
-        return changed;
+        // Another job may still save the earlier path.
+        var used = SnapshotSeries
+            .Of(open.Snapshots.All)
+            .Where(one => one.Last.Own is not null)
+            .Select(one => PlaceOf(one.Last))
+            .ToHashSet();
+        var carried = taken.FindAll(one => one.HasDeletedFiles && !used.Contains(PlaceOf(one)));
+        if (tree is null || tree == last?.Tree)
+            return (null, carried);
+        // It must never be what 'restic restore latest' returns. Its time also tells which moves it has made.
+        var time = taken
+            .Select(one => one.Time)
+            .Append(last?.Time.AddTicks(10) ?? default)
+            .Concat(moves.Select(move => DateTimeOffset.FromUnixTimeSeconds(move.At)))
+            .Max();
+        time = time < current.Time ? time : current.Time;
+        return (
+            SnapshotFile.OfDeletedFiles(time, tree.Value, current.Host, current.Paths[0]),
+            [.. kept[true], .. carried]
+        );
     }
+
+    private static (string Host, string Path) PlaceOf(SnapshotFile file) => (file.Host, file.Paths[0]);
 
     private async Task<ObjectId?> AddAsync(
         TreePath path,
@@ -142,8 +180,14 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     // A deleted one loses its row when its name, or that of a directory above it, is needed for another kind of entry.
     private async Task<bool> IsGoneAsync(TreePath inSnapshot, CancellationToken cancellation)
     {
-        var path = TreePath.Trusted(inSnapshot.Bytes[(_top.IsRoot ? 0 : _top.Bytes.Length + 1)..].ToArray());
-        return await state
+        var path = inSnapshot.Rebase(_top, TreePath.Root);
+        return _isAllGone
+            || await HasGoneRowAsync(path, cancellation)
+            || (_later.Count > 0 && await HasGoneRowAsync(SourceMove.Retrace(path, _later), cancellation));
+    }
+
+    private ValueTask<bool> HasGoneRowAsync(TreePath path, CancellationToken cancellation) =>
+        state
             .Baselines.ReadAsync(
                 pair,
                 Scope.Of([.. path.AndAbove().Select(name => new ScopeItem(name, false))]),
@@ -154,5 +198,4 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                     row.Path == path ? row.GoneAt > 0 || row.IsDirectory : !row.IsDirectory && path.IsBelow(row.Path),
                 cancellation
             );
-    }
 }

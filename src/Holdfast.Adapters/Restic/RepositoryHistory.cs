@@ -216,6 +216,23 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
     public async ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation) =>
         await Open.FindIntactAsync(row, cancellation) is not null;
 
+    public async Task RepairAsync(BaselineEntry row, IContentReader content, CancellationToken cancellation)
+    {
+        await Repository.LoadAsync(cancellation);
+        await Open.Saver.SaveAsync(content, cancellation);
+        await Open.Writer.FlushAsync(cancellation);
+        await Repository.WriteIndexAsync(Repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+        // Pruning removes the damaged pack.
+        Repository.Note(Notes.HasGarbage, 1);
+        if (!await IsIntactAsync(row, cancellation))
+            throw new StoreException(
+                store.Name,
+                row.Path,
+                StoreFault.Other,
+                "it was cut into other blobs when it was saved"
+            );
+    }
+
     public async ValueTask ForgetAsync(
         IStateDb state,
         SyncPair pair,
@@ -441,7 +458,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
                 Severity.Warning,
                 TreePath.Root,
                 "no data is deleted from the repository while snapshots in it are damaged",
-                "'holdfast verify --read' names them; they go when they have expired, and 'restic repair snapshots --forget' gives up their lost files now"
+                "'holdfast verify --read' names them; they go when they have expired, or once a check has repaired them. 'restic repair packs ID' and then 'restic repair snapshots --forget' give up their lost files now"
             );
         if (Repository.Note(Notes.DeletionDenied) != 0)
             yield return new Finding(

@@ -168,9 +168,10 @@ internal sealed class SeriesImport(
         await state.Snapshots.BeginAsync(pair, snapshot, cancellation);
         var damage = await rows.TakeAsync(file, cancellation);
         var isComplete = !file.Tags.Contains(SnapshotFile.IncompleteTag);
-        snapshot = (await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation))[0] with
+        snapshot = (await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation))[0];
+        snapshot = snapshot with
         {
-            IsDoubtful = damage is not null,
+            IsDoubtful = damage is not null || file.WasCutTo(snapshot.Bytes),
             IsComplete = isComplete,
             Consistency = isComplete && file.Own is { } own ? own.Consistency : default,
             IsPinned = file.Tags.Contains(SnapshotFile.PinnedTag),

@@ -74,13 +74,10 @@ internal sealed class SeriesWriter(
         var (series, expired) = (Series, numbers.ToHashSet());
         // The next snapshot is made from the last one.
         var files = series.Snapshots.SkipLast(1).Where(file => expired.Contains(file.Own!.Number)).ToList();
-        if (
-            keepsDeleted
-            && !await TryKeepDeletedAsync(
-                series.Snapshots.Zip(series.Snapshots.Skip(1)).Where(two => expired.Contains(two.First.Own!.Number)),
-                cancellation
-            )
-        )
+        var withNext = series
+            .Snapshots.Zip(series.Snapshots.Skip(1))
+            .Where(two => keepsDeleted && expired.Contains(two.First.Own!.Number));
+        if (files.Count > 0 && !await TryKeepDeletedAsync([.. withNext], cancellation))
             return;
         if (await open.Snapshots.DeleteAsync([.. series.Replaced, .. files], cancellation))
             await state.Snapshots.ForgetAsync(pair, files.ConvertAll(file => file.Own!.Number), cancellation);
@@ -170,6 +167,8 @@ internal sealed class SeriesWriter(
             await state.Catalogs.SkipToAsync(pair, last.Number, cancellation);
             var unwritten = recorded.Skip(1).TakeWhile(one => parent is null || one.Number > parent.Own!.Number);
             await SeriesImport.ForgetAsync(state, pair, [.. unwritten], cancellation);
+            if (parent is not null)
+                await FollowSourceAsync(parent, file, cancellation);
         }
         else if (tree != parent!.Tree && !writer.LacksFiles)
         {
@@ -190,8 +189,26 @@ internal sealed class SeriesWriter(
             _repository.Note(Notes.CheckedOf(pair), writer.LacksFiles ? 0 : generation);
     }
 
+    // Deleted files are found by the path of their job. States record its name for them when they read their snapshot.
+    private async Task FollowSourceAsync(SnapshotFile before, SnapshotFile now, CancellationToken cancellation)
+    {
+        if (before.Paths[0] != now.Paths[0])
+            await TryKeepDeletedAsync([], cancellation);
+        else if (before.Own!.Header.Source != now.Own!.Header.Source)
+        {
+            foreach (
+                var kept in open
+                    .Snapshots.All.Where(one =>
+                        one.HasDeletedFiles && (one.Host, one.Paths[0]) == (now.Host, now.Paths[0])
+                    )
+                    .ToList()
+            )
+                await open.Snapshots.ReplaceAsync(kept, cancellation);
+        }
+    }
+
     private async Task<bool> TryKeepDeletedAsync(
-        IEnumerable<(SnapshotFile, SnapshotFile)> expired,
+        IReadOnlyList<(SnapshotFile, SnapshotFile)> expired,
         CancellationToken cancellation
     )
     {
@@ -202,12 +219,13 @@ internal sealed class SeriesWriter(
         };
         try
         {
-            foreach (var (file, old) in await keeper.CollectAsync(expired, cancellation))
+            var (file, old) = await keeper.CollectAsync(Series, expired, cancellation);
+            if (file is not null)
             {
                 await WriteIndexAsync(cancellation);
                 await open.Snapshots.WriteAsync(file, cancellation);
-                await open.Snapshots.DeleteAsync(old, cancellation);
             }
+            await open.Snapshots.DeleteAsync(old, cancellation);
             _repository.Note(Notes.AwaitsRepair, 0);
             return true;
         }

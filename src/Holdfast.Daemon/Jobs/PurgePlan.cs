@@ -94,6 +94,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 if (
                     pairs.Contains(copy.Pair.Id)
                     || await state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation).AnyAsync(cancellation)
+                    || await FindAliasesAsync(copy.Pair, cancellation) is [_, ..]
                 )
                     having.Add(copy);
             }
@@ -132,6 +133,14 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             select new SavedPath(pair, name.Path, one.State.Since, one.State.Until)
         );
         AddStates(path, own, "");
+        foreach (var pair in _snapshots.Keys)
+        {
+            foreach (var alias in await FindAliasesAsync(pair, cancellation))
+            {
+                Saved.Add(new SavedPath(pair, alias));
+                Add(OperationKind.Forget, alias, "deleted, and kept under this name");
+            }
+        }
         await AddCopiesAsync(cancellation);
         await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, _scope, cancellation))
             AddVersion(version);
@@ -179,6 +188,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             found.Where(name => name.IsGuessed).Select(name => $"{name.Path}")
         );
         Note(
+            "What was deleted from its earlier directories stays until you purge it",
+            await FindLeftInParentsAsync(earlier, cancellation)
+        );
+        Note(
             "Stores that have missed a rename keep it until you purge",
             await FindUnrenamedAsync(earlier, cancellation)
         );
@@ -193,6 +206,45 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
         if (_operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
             _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+    }
+
+    // Among the deleted files of a repository, the later of a file and a directory with one name has a tilde.
+    private async Task<List<TreePath>> FindAliasesAsync(SyncPair pair, CancellationToken cancellation)
+    {
+        var found = new List<TreePath>();
+        foreach (var name in Series.HasDeletedFiles(pair.Job) ? path.AndAbove() : [])
+        {
+            var alias = TreePath.Trusted([.. name.Bytes, (byte)'~']);
+            if (
+                await FindAsync(name) is { } first
+                && (await FindAsync(alias))?.IsDirectory == !first.IsDirectory
+                && await FindAsync(path.Rebase(name, alias)) is { GoneAt: 0 } row
+            )
+                found.Add(row.Path);
+        }
+        return found;
+
+        ValueTask<BaselineEntry?> FindAsync(TreePath name) =>
+            state
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(name, false)]), cancellation)
+                .FirstOrDefaultAsync(row => row.Path == name, cancellation);
+    }
+
+    // Once the snapshots around the rename of a directory have expired, only its files tell of it.
+    private async Task<List<string>> FindLeftInParentsAsync(List<EarlierName> earlier, CancellationToken cancellation)
+    {
+        var names = earlier.Select(name => name.Path).ToHashSet();
+        var parents = names
+            .Select(name => name.Parent)
+            .Where(one => !one.IsRoot && !names.Contains(one) && !path.IsBelow(one) && !IsWithin(one));
+        var scope = Scope.Of(parents.Distinct().Select(one => new ScopeItem(one, true)));
+        return await _snapshots
+            .Keys.Where(pair => Series.HasDeletedFiles(pair.Job))
+            .ToAsyncEnumerable()
+            .SelectMany(pair => state.Baselines.ReadAsync(pair, scope, cancellation))
+            .Where(row => !row.IsDirectory && !names.Contains(row.Path))
+            .Select(row => $"{row.Path}")
+            .ToListAsync(cancellation);
     }
 
     // No run records such a rename. The same inode ends under one name where it begins under the other.

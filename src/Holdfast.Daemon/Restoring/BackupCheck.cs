@@ -24,6 +24,9 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
     /// <summary>How many of them cannot be restored.</summary>
     public long Damaged => _damaged;
 
+    /// <summary>The first of those, for a repair.</summary>
+    public ConcurrentQueue<Damage> Damages { get; } = new();
+
     /// <summary>How many of them have no recorded hash, so that damage cannot be seen.</summary>
     public long Unhashed => _unhashed;
 
@@ -48,6 +51,14 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
         _findings.Clear();
         var all = await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, int.MaxValue, cancellation);
         long[] kept = [.. all.Where(one => !one.IsExpired || one.IsPinned).Select(one => one.Number).Order()];
+        foreach (var cut in all.Where(one => store.Facts.IsRepository && one.IsDoubtful).Take(MaxFindings))
+        {
+            Interlocked.Increment(ref _damaged);
+            var message = $"snapshot {cut.Run} lacks files or parts of them, as after 'restic repair'";
+            _findings.Enqueue(
+                new Finding("content", Severity.Error, TreePath.Root, message, "'restic forget' removes it")
+            );
+        }
         var part = new SavedPart(copy, null);
         var parallel = new ParallelOptions
         {
@@ -74,12 +85,18 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
                 var snapshots =
                     first + 1 == end ? $"snapshot {kept[first]}" : $"snapshots {kept[first]} to {kept[end - 1]}";
                 var message = $"{problem}; it is part of {snapshots}";
-                _findings.Enqueue(
-                    new Finding("content", Severity.Error, saved.Row.Path, message, "another copy may be intact")
-                    {
-                        Subject = SavedDamage.SubjectOf([(kept[first], kept[end - 1])]),
-                    }
-                );
+                var finding = new Finding(
+                    "content",
+                    Severity.Error,
+                    saved.Row.Path,
+                    message,
+                    "another copy may be intact"
+                )
+                {
+                    Subject = SavedDamage.SubjectOf([(kept[first], kept[end - 1])]),
+                };
+                _findings.Enqueue(finding);
+                Damages.Enqueue(new Damage(finding, saved.Row.Hash, saved.Row, null));
             }
         );
         return [.. _findings.OrderBy(finding => finding.Path.ToString(), StringComparer.Ordinal)];

@@ -65,13 +65,14 @@ internal sealed class ContentRepair(
             try
             {
                 var store = await WritableAsync(cancellation);
-                if (await IsOutdatedAsync(damage, cancellation))
+                var repository = store.GetCapability<IRepository>();
+                if (repository is null && await IsOutdatedAsync(damage, cancellation))
                     return null;
                 await using var content = await open();
                 await (
-                    damage.Version is { } version
-                        ? WriteVersionAsync(store, version, content, cancellation)
-                        : WriteCopyAsync(store, damage.Copy!, content, cancellation)
+                    repository is not null ? repository.RepairAsync(damage.Copy!, content, cancellation)
+                    : damage.Version is { } version ? WriteVersionAsync(store, version, content, cancellation)
+                    : WriteCopyAsync(store, damage.Copy!, content, cancellation)
                 );
                 _repairs++;
                 return new Finding(

@@ -83,6 +83,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 versions.Add(found with { At = DateTimeOffset.FromUnixTimeSeconds(until - 1) });
             else if (
                 await IsInOtherSeriesAsync(record, name.Store, cancellation)
+                || await IsLeftBehindAsync(record, cancellation)
                 || await IsOnAbsentDiskAsync(destination, name.Path, cancellation)
             )
                 unknown.Add(found);
@@ -282,6 +283,15 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             )
             .AnyAsync(
                 (copy, token) => (record with { Pair = copy.Pair }).ReadAsync(null, token).AnyAsync(token),
+                cancellation
+            );
+
+    private static async ValueTask<bool> IsLeftBehindAsync(PathRecord record, CancellationToken cancellation) =>
+        await SourceMove
+            .FormerPaths(record.Path, await SourceMove.ReadAsync(record.Records, record.Pair, cancellation))
+            .ToAsyncEnumerable()
+            .AnyAsync(
+                (one, token) => (record with { Path = one.Path }).ReadAsync(null, token).AnyAsync(token),
                 cancellation
             );
 

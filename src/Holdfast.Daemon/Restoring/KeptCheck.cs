@@ -80,7 +80,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
     /// <summary>Whether a version is one that restores return. A damaged copy that was repaired is not.</summary>
     public static bool IsRestored(TrashedVersion version) => version.Was is { IsFile: true } && !version.WasDamaged;
 
-    // Damage is repaired by the next backup, which saves again what it finds marked.
+    // The next backup saves again what the source still has. Other contents come from other destinations.
     private async Task<IEnumerable<Finding>> CheckRepositoryAsync(CancellationToken cancellation)
     {
         var backup = new BackupCheck(state, _store, isRead: false);
@@ -93,6 +93,14 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             one.Pair.Id == pair.Id
         );
         var files = damaged.Count == 0 || copy is null ? [] : await backup.RunAsync(copy, Scope.All, cancellation);
+        List<Damage> lost = [.. backup.Damages.Where(one => one.Hash is not null)];
+        await using var repair = new ContentRepair(state, check, pair, lost, access, time);
+        var results = new Dictionary<Finding, Finding>();
+        foreach (var damage in lost)
+            results[damage.Finding] = await repair.RepairAsync(damage, damage.Finding, cancellation) ?? damage.Finding;
+        var byRepair = files
+            .Select(one => results.GetValueOrDefault(one, one))
+            .ToLookup(one => one.Code == CheckFindings.Repaired);
         // A damaged snapshot is named by its run. It stays damaged whatever later runs save.
         var numbers = (
             damaged.Count == 0 ? [] : await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)
@@ -101,8 +109,11 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             one.Subject is { } run ? one with { Subject = SavedDamage.SubjectOf(numbers[run]) } : one
         );
         return own.Concat(
-            files.GroupBy(file => file.Path).Select(same => same.Aggregate(Join) with { Code = CheckFindings.Version })
-        );
+                byRepair[false]
+                    .GroupBy(file => file.Path)
+                    .Select(same => same.Aggregate(Join) with { Code = CheckFindings.Version })
+            )
+            .Concat(byRepair[true].DistinctBy(file => file.Path));
     }
 
     private static Finding Join(Finding first, Finding next) =>

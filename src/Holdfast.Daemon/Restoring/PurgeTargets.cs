@@ -43,12 +43,43 @@ internal sealed class PurgeTargets(
                 ),
             ]);
         }
+        found.AddRange(await FindLeftBehindAsync(found, cancellation));
         var sources = names
             .PlacesOf(path)
             .Concat(await FindEarlierPlacesAsync(found, cancellation))
             .Distinct()
             .Select(place => new PurgeTarget(place.Store, place, IsTrash: true));
         return [.. found, .. sources.DefaultIfEmpty(new PurgeTarget(path.Store, path))];
+    }
+
+    // What a source had before it moved within the tree of its job, unless that path is in use again.
+    private async Task<List<PurgeTarget>> FindLeftBehindAsync(List<PurgeTarget> targets, CancellationToken cancellation)
+    {
+        var found = new List<PurgeTarget>();
+        foreach (var target in targets)
+        {
+            var copies = await state.Versions.CopiesAsync(target.Store, cancellation);
+            foreach (
+                var copy in copies.Where(one => (one.Destination, one.Source) == (target.Store, target.Name.Store))
+            )
+            {
+                var moves = await SourceMove.ReadAsync(state, copy.Pair, cancellation);
+                foreach (
+                    var (path, until) in SourceMove.FormerPaths(target.Name.Path, moves).Where(one => !one.Path.IsRoot)
+                )
+                {
+                    var scope = Scope.Of([new ScopeItem(path, true)]);
+                    // A run that has moved a file has recorded that as a rename, which the plan of its new path follows.
+                    if (
+                        await state.Baselines.ReadAsync(copy.Pair, scope, cancellation).ToListAsync(cancellation)
+                            is [_, ..] rows
+                        && rows.TrueForAll(row => row.GoneAt > 0 && row.GoneAt <= until)
+                    )
+                        found.Add(target with { Name = target.Name with { Path = path } });
+                }
+            }
+        }
+        return [.. found.Except(targets)];
     }
 
     // Other programs make snapshots of directories above and below a source, and of several at once.

@@ -81,9 +81,16 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             foreach (var part in parts)
             {
                 // One copy has to know what was deleted where another has not noticed it yet.
-                var entries = ReadAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation).GetAsyncEnumerator(cancellation);
-                listings.Add((part.Copy, entries));
-                if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
+                var all = new List<IAsyncEnumerable<RecordedEntry>> { ReadAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation) };
+                var moves = withDeleted && at == Moment.Latest && part.Copy.Destination != store ? await SourceMove.ReadAsync(state, part.Copy.Pair, cancellation) : [];
+                all.AddRange(SourceMove.FormerPaths(directory, moves).Select(former => ReadAsync(part, former.Path, true, null, cancellation)
+                    .Where(entry => entry.DeletedAt > 0).Select(entry => entry with { Path = SourceMove.PathNow(entry.Path, entry.DeletedAt, moves) })
+                    .Where(entry => !entry.Path.IsRoot && entry.Path.Parent == directory && (after is null || entry.Key.AsSpan().SequenceCompareTo(after) > 0))));
+                foreach (var entries in all.Select(one => one.GetAsyncEnumerator(cancellation)))
+                {
+                    listings.Add((part.Copy, entries));
+                    if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
+                }
             }
             while (listings.Count > 0)
             {

@@ -322,6 +322,17 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             return request;
         var tree = await SavedTree.OpenAsync(state, store, request, cancellation);
         var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
+        // The name of the source would be taken for a directory of the only source of that time.
+        if (
+            tree.Parts is [_]
+            && !top.IsRoot
+            && recorded.Location.Length > 0
+            && !SourceList.Is(recorded.Location)
+            && recorded.PathOf(location) is null
+        )
+            throw new RestoreException(
+                $"{request.Store} has no snapshot of {top} from that time: the job saved only {recorded.Location} then"
+            );
         if (tree.Parts is not [var part] || recorded.PathOf(location) is not { } then || then == top)
             return request;
         return await new MovedSources(state, part.Copy).HasMovedAsync(tree, top, then, location, cancellation)

@@ -24,6 +24,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     private readonly ConcurrentDictionary<TreePath, Item> _listed = new();
     private readonly ConcurrentDictionary<TreePath, Entry?> _inexact = new();
     private Dictionary<TreePath, SavedEntry> _added = [];
+    private IReadOnlyList<SourceMove> _moves = [];
     private int _listedCount;
 
     private SnapshotStore(
@@ -99,6 +100,8 @@ internal sealed class SnapshotStore : IAsyncDisposable
             past._added = await past._substitutes.DeletedAsync(scope, cancellation);
         else if (request.At is { } at && !await tree.ReadAsync(scope, cancellation).AnyAsync(cancellation))
             past._added = await past._substitutes.RenamedAsync(request.Path, at, cancellation);
+        if (request.At is null && (request.IsOfBackup || request.Origin != request.Store))
+            await past.AddElsewhereAsync(cancellation);
         // What had another name may have been in the directory of another user.
         foreach (var (path, saved) in past._added)
         {
@@ -159,7 +162,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     public bool WasDeleted(TreePath path) =>
         _listed.TryGetValue(path, out var item)
             ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || Series.HasDeletedFiles(saved.Part.Copy.Pair.Job))
-            : _request.WithDeleted && _added.ContainsKey(path);
+            : _request.At is null && _added.ContainsKey(path);
 
     /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>
     public async ValueTask<IContentReader> OpenReadAsync(TreePath path, CancellationToken cancellation)
@@ -209,6 +212,31 @@ internal sealed class SnapshotStore : IAsyncDisposable
         if (Catalogs is not null)
             await Catalogs.DisposeAsync();
     }
+
+    // The store has these entries under other paths than the source had them.
+    private async Task AddElsewhereAsync(CancellationToken cancellation)
+    {
+        var found = await _substitutes.MovedAwayAsync(_request.Path, cancellation);
+        if (Tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).ToList() is [var job])
+            _moves = await SourceMove.ReadAsync(_state, job.Copy.Pair, cancellation);
+        // A path that is named as the store has it is restored from there.
+        if (
+            !_request.Path.IsRoot
+            && _request.Source is null
+            && await Tree.FindAsync(_request.Path, cancellation) is { } named
+            && IsLeftBehind(named)
+        )
+            _moves = [];
+        if (_moves.Count > 0)
+            found = found
+                .UnionBy(await _substitutes.LeftBehindAsync(_request.Path, _moves, cancellation), one => one.Key)
+                .ToDictionary();
+        foreach (var (path, saved) in found)
+            _added.TryAdd(path, saved);
+    }
+
+    private bool IsLeftBehind(SavedEntry saved) =>
+        SourceMove.PathNow(saved.Row.Path, saved.Row.GoneAt, _moves) != saved.Row.Path;
 
     private Entry Remember(Item item)
     {
@@ -293,6 +321,8 @@ internal sealed class SnapshotStore : IAsyncDisposable
             file = null;
         if (saved is null)
             return file is null ? null : new Item(Unrecorded(file), null, IsOther: true);
+        if (IsLeftBehind(saved))
+            return null;
         if (file is not null && IsOther(file, saved.Row))
             return new Item(
                 saved.Row.WithUncopied(saved.Row.KnowsOwner ? file with { Links = 1 } : Unrecorded(file)),

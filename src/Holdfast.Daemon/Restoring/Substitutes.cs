@@ -99,6 +99,66 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
         return found;
     }
 
+    /// <summary>What was deleted before its source moved within the tree, by the paths that it would have now.</summary>
+    public async ValueTask<Dictionary<TreePath, SavedEntry>> LeftBehindAsync(
+        TreePath top,
+        IReadOnlyList<SourceMove> moves,
+        CancellationToken cancellation
+    )
+    {
+        var found = new Dictionary<TreePath, SavedEntry>();
+        var former = SourceMove.FormerPaths(top, moves).Select(one => one.Path).Append(top).ToList();
+        var scope = former.Contains(TreePath.Root)
+            ? Scope.All
+            : Scope.Of(former.Select(path => new ScopeItem(path, true))).WithParents();
+        await foreach (var saved in tree.ReadAsync(scope, cancellation))
+        {
+            var path = SourceMove.PathNow(saved.Row.Path, saved.Row.GoneAt, moves);
+            if (
+                path != saved.Row.Path
+                && (path == top || path.IsBelow(top) || top.IsBelow(path))
+                && !path.IsRoot
+                && !await path.AndAbove().ToAsyncEnumerable().AnyAsync(IsInTheWayAsync, cancellation)
+                && found.GetValueOrDefault(path)?.Row.GoneAt > saved.Row.GoneAt is false
+            )
+                found[path] = saved;
+
+            async ValueTask<bool> IsInTheWayAsync(TreePath name, CancellationToken token) =>
+                await tree.FindAsync(name, token) is { Row: var row }
+                && SourceMove.PathNow(name, row.GoneAt, moves) == name
+                && (name == path || !row.IsDirectory);
+        }
+        return found;
+    }
+
+    /// <summary>The files that a directory which is gone had at last, and that the store has only under later names.</summary>
+    public async ValueTask<Dictionary<TreePath, SavedEntry>> MovedAwayAsync(
+        TreePath top,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            await tree.FindAsync(top, cancellation) is not { Row: { IsDirectory: true, GoneAt: > 0 } }
+            || await LastAsync(top, isDirectory: true, cancellation) is not { State.Until: > 0 and var until } last
+            || await state.Snapshots.ListAsync(last.Part.Copy.Pair, until, 1, cancellation) is not [var snapshot]
+        )
+            return [];
+        return await state
+            .Snapshots.ReadAsync(
+                last.Part.Copy.Pair,
+                snapshot.Number,
+                Scope.Of([new ScopeItem(top, true)]),
+                cancellation
+            )
+            .Select(one => last with { State = one })
+            .Where(
+                async (one, token) =>
+                    await tree.FindAsync(one.Row.Path, token) is null
+                    && (one.Row.Kind != EntryKind.File || await contents.IsKeptAsync(one, token))
+            )
+            .ToDictionaryAsync(one => one.Row.Path, null, cancellation);
+    }
+
     // The log of an earlier state of a database would damage the database that is there now.
     private async ValueTask<bool> IsTakenAsync(TreePath path, CancellationToken cancellation)
     {

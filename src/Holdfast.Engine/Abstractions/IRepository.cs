@@ -79,6 +79,9 @@ public interface IRepository
         CancellationToken cancellation
     );
 
+    /// <summary>Saves the lost parts of the content of a row again. Needs the lock.</summary>
+    Task RepairAsync(BaselineEntry row, IContentReader content, CancellationToken cancellation);
+
     /// <summary>Whether nothing is known that would keep the content of a row from being read.</summary>
     ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation);
 

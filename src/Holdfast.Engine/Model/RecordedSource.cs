@@ -39,6 +39,9 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
     /// <summary>How the job and its sources were configured, as lines that the engine does not read.</summary>
     public ImmutableArray<string> Settings { get; init; } = [];
 
+    /// <summary>The moves of the sources within the tree, the oldest first.</summary>
+    public ImmutableArray<SourceMove> Moves { get; init; } = [];
+
     /// <summary>The owner and group of an entry, and the accounts in its access control lists.</summary>
     public static IEnumerable<AccountId> In(int uid, int gid, Xattrs? attributes)
     {
@@ -68,7 +71,8 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         && AreEqual(Above, other.Above)
         && AreEqual(Targets, other.Targets)
         && Skipped.SetEquals(other.Skipped)
-        && Settings.SequenceEqual(other.Settings);
+        && Settings.SequenceEqual(other.Settings)
+        && Moves.SequenceEqual(other.Moves);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Names.Count;

@@ -70,6 +70,7 @@ public static class ExtraJson
             }
             WriteTexts(writer, "skipped"u8, names.Skipped);
             WriteTexts(writer, "settings"u8, names.Settings);
+            WriteTexts(writer, "moves"u8, [.. names.Moves.Select(TextOf)]);
             writer.WriteEndObject();
         }
         if (extra.Selection is { } selection)
@@ -96,6 +97,18 @@ public static class ExtraJson
         }
         return extra;
     }
+
+    // The directories are the root, or have the name of a store.
+    private static string TextOf(SourceMove move) =>
+        FormattableString.Invariant($"{move.At}/{TreePath.Show(move.From.Bytes)}/{TreePath.Show(move.To.Bytes)}");
+
+    private static SourceMove ParseMove(string text) =>
+        text.Split('/') is [var at, var from, var to]
+        && long.TryParse(at, CultureInfo.InvariantCulture, out var seconds)
+            ? new SourceMove(TopOf(from), TopOf(to), seconds)
+            : throw new FormatException("a move of a source is malformed");
+
+    private static TreePath TopOf(string name) => name.Length == 0 ? TreePath.Root : TreePath.From(name);
 
     private static void WriteSelection(Utf8JsonWriter writer, Selection selection)
     {
@@ -253,6 +266,7 @@ public static class ExtraJson
             ImmutableDictionary.CreateBuilder<AccountId, string>()
         );
         List<string> settings = [];
+        List<SourceMove> moves = [];
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
         {
@@ -288,6 +302,11 @@ public static class ExtraJson
                 settings = ReadTexts(ref reader);
                 continue;
             }
+            if (reader.ValueTextEquals("moves"u8))
+            {
+                moves = ReadTexts(ref reader).ConvertAll(ParseMove);
+                continue;
+            }
             var (accounts, isGroup) = reader.GetString() switch
             {
                 "users" => (names, false),
@@ -318,6 +337,7 @@ public static class ExtraJson
             Targets = targets.ToImmutable(),
             Skipped = skipped.ToImmutable(),
             Settings = [.. settings],
+            Moves = [.. moves],
         };
     }
 }

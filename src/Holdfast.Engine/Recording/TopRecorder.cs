@@ -37,6 +37,8 @@ public sealed class TopRecorder
 
     private ImmutableArray<string>? Settings { get; init; }
 
+    private DateTimeOffset Began { get; init; }
+
     /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
     /// <param name="state">The records.</param>
     /// <param name="pair">The pair of stores.</param>
@@ -44,16 +46,18 @@ public sealed class TopRecorder
     /// <param name="selection">What the job saves of it.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
     /// <param name="settings">See <see cref="RecordedSource.Settings"/>; null keeps the recorded ones.</param>
+    /// <param name="began">When the run began.</param>
     public static TopRecorder? For(
         IStateDb state,
         SyncPair? pair,
         IStore? source,
         Selection selection,
         bool isFull,
-        ImmutableArray<string>? settings = null
+        ImmutableArray<string>? settings = null,
+        DateTimeOffset began = default
     ) =>
         pair is not null && source is not null
-            ? new TopRecorder(state, pair, source, selection, isFull) { Settings = settings }
+            ? new TopRecorder(state, pair, source, selection, isFull) { Settings = settings, Began = began }
             : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
@@ -130,7 +134,7 @@ public sealed class TopRecorder
     {
         _above ??= ReadAbove(known);
         known ??= new RecordedSource(_location, ImmutableDictionary<AccountId, string>.Empty);
-        return (_names is null ? known : await _names.LookUpAsync(known, _isFull, cancellation)) with
+        var now = (_names is null ? known : await _names.LookUpAsync(known, _isFull, cancellation)) with
         {
             Location = _location,
             List = _list,
@@ -138,6 +142,7 @@ public sealed class TopRecorder
             Targets = ReadTargets(),
             Settings = Settings ?? known.Settings,
         };
+        return now with { Moves = [.. known.Moves, .. SourceMove.Between(known, now, Began.ToUnixTimeSeconds())] };
     }
 
     private ImmutableDictionary<string, string> ReadTargets() =>

@@ -66,7 +66,7 @@ internal sealed class PlanBuilder : IPlanSink
         _unsaved = new UnsavedFiles(request, missing);
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
-        _top = request.IsReadOnly ? null : TopRecorder.For(state, pair, request.Source, request.Selection, isFull: false, request.Settings);
+        _top = request.IsReadOnly ? null : TopRecorder.For(state, pair, request.Source, request.Selection, isFull: false, request.Settings, request.Run.Started);
         _linkedNames = new LinkedNames(state, request);
         if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)

@@ -54,7 +54,8 @@ internal sealed class SyncSteps(
                     request.Source,
                     request.Selection,
                     request.Scope.IsAll,
-                    request.Settings
+                    request.Settings,
+                    _run.Started
                 ),
         };
 

@@ -84,12 +84,14 @@ internal sealed record SnapshotFile
     private string PathSuffix => Own is { Kind: "archive" } ? "/" : "";
 
     /// <summary>The number of its files; 0 if it does not say.</summary>
-    public long CountFiles() =>
-        JsonNode.Parse(Others)?["summary"] is JsonObject summary
-        && summary["total_files_processed"] is JsonValue value
-        && value.TryGetValue<long>(out var files)
-            ? files
-            : 0;
+    public long CountFiles() => FindTotal("total_files_processed") ?? 0;
+
+    /// <summary>
+    /// Whether a job made it, and another program has cut its files down to some bytes without accounting for that,
+    /// as 'restic repair snapshots' does.
+    /// </summary>
+    public bool WasCutTo(long bytes) =>
+        Own is null && Tags.Contains(OwnTag) && !HasDeletedFiles && !(FindTotal("total_bytes_processed") <= bytes);
 
     /// <summary>Such a snapshot.</summary>
     public static SnapshotFile OfDeletedFiles(DateTimeOffset time, ObjectId tree, string host, string path) =>
@@ -182,6 +184,13 @@ internal sealed record SnapshotFile
 
         static JsonArray ArrayOf(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
     }
+
+    private long? FindTotal(string name) =>
+        JsonNode.Parse(Others)?["summary"] is JsonObject summary
+        && summary[name] is JsonValue value
+        && value.TryGetValue<long>(out var total)
+            ? total
+            : null;
 
     // With another tree, the record of its job no longer describes it.
     private static OwnFields? ReadOwn(JsonElement json, ObjectId tree, DateTimeOffset time)
