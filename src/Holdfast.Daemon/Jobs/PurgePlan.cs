@@ -204,7 +204,8 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 .Select(name => $"{name}")
         );
         Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
-        if (_operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
+        var isInJob = Only is null || _snapshots.Keys.Any(pair => !Series.HasDeletedFiles(pair.Job));
+        if (isInJob && _operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
             _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
     }
 
@@ -238,10 +239,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             .Select(name => name.Parent)
             .Where(one => !one.IsRoot && !names.Contains(one) && !path.IsBelow(one) && !IsWithin(one));
         var scope = Scope.Of(parents.Distinct().Select(one => new ScopeItem(one, true)));
-        return await _snapshots
-            .Keys.Where(pair => Series.HasDeletedFiles(pair.Job))
+        return await (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+            .Where(copy => Series.HasDeletedFiles(copy.Pair.Job) && copy.Source == Only?.Source)
             .ToAsyncEnumerable()
-            .SelectMany(pair => state.Baselines.ReadAsync(pair, scope, cancellation))
+            .SelectMany(copy => state.Baselines.ReadAsync(copy.Pair, scope, cancellation))
             .Where(row => !row.IsDirectory && !names.Contains(row.Path))
             .Select(row => $"{row.Path}")
             .ToListAsync(cancellation);

@@ -69,9 +69,15 @@ internal sealed class PurgeTargets(
                 )
                 {
                     var scope = Scope.Of([new ScopeItem(path, true)]);
-                    // A run that has moved a file has recorded that as a rename, which the plan of its new path follows.
+                    // The plan of the new path follows what a run has recorded as a rename.
+                    var renamed = await state.Snapshots.FindEarlierNamesAsync(
+                        copy.Pair.DestinationUuid,
+                        target.Name.Path,
+                        cancellation
+                    );
                     if (
-                        await state.Baselines.ReadAsync(copy.Pair, scope, cancellation).ToListAsync(cancellation)
+                        !renamed.Any(name => name.Path == path && !name.IsGuessed)
+                        && await state.Baselines.ReadAsync(copy.Pair, scope, cancellation).ToListAsync(cancellation)
                             is [_, ..] rows
                         && rows.TrueForAll(row => row.GoneAt > 0 && row.GoneAt <= until)
                     )

@@ -324,7 +324,8 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
         // The name of the source would be taken for a directory of the only source of that time.
         if (
-            tree.Parts is [_]
+            tree.Parts is [{ Copy.Pair.Job: var job }]
+            && Series.IsOfJob(job)
             && !top.IsRoot
             && recorded.Location.Length > 0
             && !SourceList.Is(recorded.Location)

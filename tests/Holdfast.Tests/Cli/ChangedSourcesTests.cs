@@ -1,0 +1,187 @@
+using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Restic;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>Deleted files stay within reach when the sources of their job change.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class ChangedSourcesTests : IDisposable
+{
+    private const string Repository = ", format: restic, password: \"file:password\"";
+    private readonly RepositoryFixture _repository = new();
+
+    public static MatrixTheoryData<string, string, int> Changes =>
+        new(["", Repository], ["data > [data, two]", "[data] > [two, data]", "[data, two] > data"], [0, 4]);
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Changes))]
+    public async Task A_file_that_was_deleted_before_is_listed_restored_and_purged(
+        string format,
+        string change,
+        int days
+    )
+    {
+        await SaveAndDeleteAsync(change.Split(" > ")[0], format, "d/offer", days);
+        Configure(change.Split(" > ")[1], format);
+        await DaysAsync(days + 1);
+
+        Assert.Contains("offer", await _repository.RunAsync("ls", "data:d", "--deleted"), StringComparison.Ordinal);
+        await _repository.RunAsync("restore", "data:d/offer", "--to", "./one-file");
+        await _repository.RunAsync("restore", "data:.", "--to", "./all");
+        Assert.Equal(["offer=deleted"], Stage.Tree("one-file"));
+        Assert.Single(Stage.Tree("all"), entry => entry.EndsWith("d/offer=deleted", StringComparison.Ordinal));
+
+        await PurgeAsync("data:d/offer");
+
+        Assert.DoesNotContain(
+            Directory.GetFiles(Stage.Place("one"), "offer", SearchOption.AllDirectories),
+            File.Exists
+        );
+        if (format == Repository)
+            Assert.DoesNotContain("/offer", await _repository.ResticAsync("find", "offer"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(Repository)]
+    public async Task A_new_source_gets_nothing_of_a_directory_with_its_name(string format)
+    {
+        await SaveAndDeleteAsync("data", format, "two/private", 0);
+        Configure("[data, two]", format);
+        await DaysAsync(1);
+
+        await Stage.RunAsync(ExitCode.Usage, "restore", "two:.", "--at", "1", "--exact");
+        await _repository.RunAsync("restore", "two:.");
+        await _repository.RunAsync("restore", "data:.");
+
+        Assert.Equal(["own=own"], Stage.Tree("two"));
+        Assert.Equal("deleted", Stage.Read("data/two/private"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(Repository)]
+    public async Task A_directory_that_was_moved_by_mistake_comes_back_with_its_files(string format)
+    {
+        Configure("data", format);
+        Stage.Write("data/bridge/plan", "plan");
+        await DaysAsync(1);
+        Directory.Move(Stage.Place("data/bridge"), Stage.Place("data/misplaced"));
+        await DaysAsync(1);
+
+        await _repository.RunAsync("restore", "data:bridge");
+
+        Assert.Equal(["plan=plan"], Stage.Tree("data/bridge"));
+    }
+
+    [Fact]
+    public async Task A_purge_takes_a_deleted_file_that_had_the_name_of_a_deleted_directory()
+    {
+        await SaveAndDeleteAsync("data", Repository, "keys/old", 0);
+        Directory.Delete(Stage.Place("data/keys"));
+        await SaveAndDeleteAsync("data", Repository, "keys", 4);
+        Assert.Contains("/keys~", await _repository.ResticAsync("find", "keys*"), StringComparison.Ordinal);
+
+        await PurgeAsync("data:keys");
+
+        Assert.DoesNotContain("/keys", await _repository.ResticAsync("find", "keys*"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_purge_names_what_was_deleted_from_a_directory_before_its_rename()
+    {
+        Stage.Write("data/client/plan", "plan");
+        await SaveAndDeleteAsync("data", Repository, "client/passport", 0);
+        Directory.Move(Stage.Place("data/client"), Stage.Place("data/archived"));
+        await DaysAsync(5);
+
+        var plan = await Stage.RunAsync(ExitCode.Refused, "purge", "data:archived");
+
+        Assert.Contains("client/passport", plan, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_check_repairs_an_earlier_version_in_a_repository_from_a_disk()
+    {
+        _repository.Configure("keep: { days: 30 }");
+        Stage.Write(
+            "holdfast.yaml",
+            Stage.Read("holdfast.yaml").Replace("to: one", "to: [one, two]", StringComparison.Ordinal)
+        );
+        _repository.WriteNoise("file", 100_000);
+        var first = File.ReadAllBytes(Stage.Place("data/file"));
+        await Stage.DayAsync();
+        var pack = _repository.Files("data").MaxBy(file => new FileInfo(file).Length)!;
+        Stage.Write("data/file", "later");
+        await Stage.DayAsync();
+        RepositoryFixture.Damage(pack);
+
+        Assert.Contains(
+            "repaired from two:file",
+            await Stage.RunAsync(null, "verify", "--read"),
+            StringComparison.Ordinal
+        );
+
+        await _repository.RunAsync(
+            "restore",
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--at",
+            "1",
+            "--to",
+            "./back"
+        );
+        Assert.Equal(first, File.ReadAllBytes(Stage.Place("back/file")));
+    }
+
+    private async Task SaveAndDeleteAsync(string from, string format, string path, int days)
+    {
+        Configure(from, format);
+        Stage.Write("two/own", "own");
+        Stage.Write($"data/{path}", "deleted");
+        await DaysAsync(1);
+        File.Delete(Stage.Place("data", path));
+        await DaysAsync(days + 1);
+    }
+
+    private async Task DaysAsync(int count)
+    {
+        for (var day = 0; day < count; day++)
+        {
+            Stage.Write("data/diary", $"{Stage.Time.GetUtcNow()}");
+            // A source that has left the job counts as missing until that is approved.
+            var (code, told) = await Stage.TryAsync("run", "--json");
+            if (code != ExitCode.Done)
+                await _repository.RunAsync("approve", $"{BackupFixture.Rows(told)[0].GetProperty("id")}");
+            Stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+    }
+
+    private async Task PurgeAsync(string path)
+    {
+        var plans = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", path, "--json"));
+        foreach (var run in plans.Where(row => row.GetProperty("type").GetString() == "run"))
+            await _repository.RunAsync("approve", $"{run.GetProperty("id")}");
+    }
+
+    private void Configure(string from, string format) =>
+        Stage.Write(
+            "holdfast.yaml",
+            $$"""
+            timezone: UTC
+            stores:
+              data: { kind: local, path: data }
+              two: { kind: local, path: two }
+              one: { kind: local, path: one{{format}} }
+            jobs:
+              backup: { kind: backup, from: {{from}}, to: one, keep: { days: 2 } }
+            """
+        );
+}
