@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Adapters.Restic;
 
 namespace Holdfast.Tests.Cli;
@@ -77,6 +78,18 @@ public sealed class ChangedSourcesTests : IDisposable
         await _repository.RunAsync("restore", "data:bridge");
 
         Assert.Equal(["plan=plan"], Stage.Tree("data/bridge"));
+    }
+
+    [Fact]
+    public async Task A_deleted_file_in_a_repository_keeps_the_users_of_its_access_control_list()
+    {
+        Stage.Write("data/offer", "");
+        Tools.Run("setfacl", "-m", "u:daemon:r", Stage.Place("data/offer"));
+        await SaveAndDeleteAsync("data", Repository, "offer", 4);
+
+        await _repository.RunAsync("restore", "data:offer");
+
+        Assert.Contains("user:daemon:r", Tools.Run("getfacl", Stage.Place("data/offer")), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -98,11 +98,18 @@ internal sealed class RepositoryFixture : IDisposable
     public void LoseState() => Directory.Delete(Place("state"), true);
 
     /// <summary>Runs restic, which must succeed, and returns what it printed.</summary>
-    public async Task<string> ResticAsync(params string[] arguments)
+    public Task<string> ResticAsync(params string[] arguments) =>
+        RunResticAsync(Holdfast.TestKit.Programs.Debian("restic"), arguments);
+
+    /// <summary>The same with a current restic.</summary>
+    public async Task<string> CurrentResticAsync(params string[] arguments) =>
+        await RunResticAsync(await Holdfast.TestKit.Programs.CurrentAsync("restic"), arguments);
+
+    private async Task<string> RunResticAsync(string program, string[] arguments)
     {
         var cancellation = TestContext.Current.CancellationToken;
         string[] common = ["--repo", Place("one"), "--password-file", Place("password"), "--no-cache"];
-        var start = new ProcessStartInfo(Holdfast.TestKit.Programs.Debian("restic"), [.. common, .. arguments])
+        var start = new ProcessStartInfo(program, [.. common, .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -118,6 +118,31 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_snapshot_whose_file_restic_has_emptied_passes_no_check_and_no_restore()
+    {
+        _repository.WriteNoise("file", 300_000);
+        await RunAsync("backup");
+        var pack = _repository.Files("data").MaxBy(file => new FileInfo(file).Length)!;
+        Stage.Write("data/file", "later");
+        await RunAsync("backup");
+        File.Delete(pack);
+        await _repository.CurrentResticAsync("repair", "index");
+        await _repository.CurrentResticAsync("repair", "snapshots", "--forget");
+        string[] backup = ["--backup", "./one", "--password-file", "password"];
+        var cut = BackupFixture.Rows(await WithBackupAsync("snapshots", "--json"))[^1];
+
+        var check = await CommandLine.RunAsync(Stage.Place(""), ["verify", .. backup]);
+        var restore = await CommandLine.RunAsync(
+            Stage.Place(""),
+            ["restore", .. backup, "--at", $"{cut.GetProperty("run")}", "--to", "./back"]
+        );
+
+        Assert.Equal(("doubtful", 1, 1), ($"{cut.GetProperty("state")}", check.ExitCode, restore.ExitCode));
+        await WithBackupAsync("restore", "--at", "last", "--to", "./last");
+    }
+
+    [Fact]
     public async Task A_check_names_an_index_that_restic_could_not_restore_from()
     {
         Stage.Write("data/f", "content");
