@@ -45,6 +45,8 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public ValueTask BeginAsync(RunRecord run, CancellationToken cancellation) => Write(() => inner.Runs.BeginAsync(run, cancellation));
 
+    public ValueTask ReopenAsync(IReadOnlyList<string> runs, CancellationToken cancellation) => Write(() => inner.Runs.ReopenAsync(runs, cancellation));
+
     public ValueTask MoveToEndAsync(string run, CancellationToken cancellation) => Write(() => inner.Runs.MoveToEndAsync(run, cancellation));
 
     public ValueTask AddOperationsAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation) => Write(() => inner.Runs.AddOperationsAsync(run, operations, cancellation));

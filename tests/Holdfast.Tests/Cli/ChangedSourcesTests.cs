@@ -84,12 +84,13 @@ public sealed class ChangedSourcesTests : IDisposable
     public async Task A_deleted_file_in_a_repository_keeps_the_users_of_its_access_control_list()
     {
         Stage.Write("data/offer", "");
-        Tools.Run("setfacl", "-m", "u:daemon:r", Stage.Place("data/offer"));
+        AclText.Set(Stage.Place("data/offer"), "u:daemon:r");
+        var saved = AclText.Of(Stage.Place("data/offer"));
         await SaveAndDeleteAsync("data", Repository, "offer", 4);
 
         await _repository.RunAsync("restore", "data:offer");
 
-        Assert.Contains("user:daemon:r", Tools.Run("getfacl", Stage.Place("data/offer")), StringComparison.Ordinal);
+        Assert.Equal(saved, AclText.Of(Stage.Place("data/offer")));
     }
 
     [Fact]
