@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Adapters.Restic;
 
@@ -40,7 +41,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             .ToLookup(one => PlaceOf(one) == PlaceOf(current));
         if (expired.Count == 0 && !kept.Contains(false))
             return (null, []);
-        var moves = await SourceMove.ReadAsync(state, pair, cancellation);
+        var moves = await TopRecorder.ReadMovesAsync(state, pair, cancellation);
         var (layout, last) = (new TreeLayout(open, current, moves), kept[true].LastOrDefault());
         var (tree, taken) = (last?.Tree, new List<SnapshotFile>());
         foreach (

@@ -25,7 +25,7 @@ internal sealed class TreeLayout(OpenRepository open, SnapshotFile current, IRea
         var top = (await SnapshotTop.FindAsync(open.Reader, file, cancellation)).Node;
         var tree = top.Subtree!.Value;
         foreach (var same in later.GroupBy(move => move.At))
-            tree = await SaveAsync(await MoveAsync(top, tree, [.. same], cancellation), cancellation);
+            tree = await MoveAsync(top, tree, [.. same], cancellation);
         var depth = (await SnapshotTop.FindAsync(open.Reader, current, cancellation)).Path.Depth;
         return await WrapAsync(current.Tree, depth, tree, cancellation);
     }
@@ -36,37 +36,73 @@ internal sealed class TreeLayout(OpenRepository open, SnapshotFile current, IRea
         return node;
     }
 
-    private async Task<IEnumerable<Node>> MoveAsync(
+    private async Task<ObjectId> MoveAsync(
         Node top,
         ObjectId tree,
         List<SourceMove> together,
         CancellationToken cancellation
     )
     {
-        if (together is [{ From.IsRoot: true, To: var name }])
+        var moved = new List<(TreePath To, Node Node)>();
+        foreach (var move in together)
         {
             (top.Subtree, top.Target) = (tree, []);
-            return [Named(top, name)];
+            (tree, var node) = move.From.IsRoot
+                ? (await SaveAsync([], cancellation), top)
+                : await CutAsync(tree, move.From, cancellation);
+            if (node is not null)
+                moved.Add((move.To, node));
         }
-        var (moved, others) = (new List<Node>(), new List<Node>());
-        foreach (var node in await open.Reader.ReadTreeAsync(tree, cancellation))
+        foreach (var (to, node) in moved)
+            tree = await GraftAsync(tree, to, node, cancellation);
+        return tree;
+    }
+
+    // The tree without a directory, and that directory; null if it has none.
+    private async Task<(ObjectId Tree, Node? Cut)> CutAsync(
+        ObjectId tree,
+        TreePath path,
+        CancellationToken cancellation
+    )
+    {
+        var nodes = (await open.Reader.ReadTreeAsync(tree, cancellation)).ToList();
+        if (nodes.Find(node => node.Name.AsSpan().SequenceEqual(path.Top)) is not { Subtree: { } inner } cut)
+            return (tree, null);
+        if (path.Depth == 1)
+            return (await SaveAsync(nodes.Except([cut]), cancellation), cut);
+        (cut.Subtree, var found) = await CutAsync(inner, SourceList.Within(path), cancellation);
+        return (await SaveAsync(nodes, cancellation), found);
+    }
+
+    private async Task<ObjectId> GraftAsync(
+        ObjectId? tree,
+        TreePath path,
+        Node directory,
+        CancellationToken cancellation
+    )
+    {
+        List<Node> others = tree is { } id ? [.. await open.Reader.ReadTreeAsync(id, cancellation)] : [];
+        var name = TreePath.Trusted(path.Top.ToArray());
+        if (path.Depth > 1)
         {
-            var to = SourceMove.Follow(TreePath.Trusted(node.Name), together);
-            if (to.IsRoot && node.Subtree is { } inner)
-                moved.AddRange(await open.Reader.ReadTreeAsync(inner, cancellation));
-            else if (to.IsRoot || to.Bytes.SequenceEqual(node.Name))
-                others.Add(node);
-            else
-                moved.Add(Named(node, to));
+            var above =
+                others.Find(node => node.IsDirectory && TreePath.Trusted(node.Name) == name)
+                ?? NodeRows.Directory(name.Bytes);
+            others.Remove(above);
+            above.Subtree = await GraftAsync(above.Subtree, SourceList.Within(path), directory, cancellation);
+            directory = above;
         }
+        List<Node> added = path.IsRoot
+            ? [.. await open.Reader.ReadTreeAsync(directory.Subtree!.Value, cancellation)]
+            : [Named(directory, name)];
         // The deleted files of a source that has left the job give way, but are not dropped.
-        var taken = moved.Select(node => TreePath.Trusted(node.Name)).ToHashSet();
+        var taken = added.Select(node => TreePath.Trusted(node.Name)).ToHashSet();
         foreach (var node in others)
         {
             while (!taken.Add(TreePath.Trusted(node.Name)))
                 Named(node, TreePath.Trusted([.. node.Name, (byte)'~']));
         }
-        return moved.Concat(others);
+        return await SaveAsync(added.Concat(others), cancellation);
     }
 
     // Above its top, a snapshot has one directory on each level.

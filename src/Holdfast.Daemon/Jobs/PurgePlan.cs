@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;
@@ -188,6 +189,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             found.Where(name => name.IsGuessed).Select(name => $"{name.Path}")
         );
         Note(
+            "Before the sources of the job changed, this path stood for another directory, of which it deletes too",
+            await FindOfOtherDirectoryAsync(own, cancellation)
+        );
+        Note(
             "What was deleted from its earlier directories stays until you purge it",
             await FindLeftInParentsAsync(earlier, cancellation)
         );
@@ -229,6 +234,25 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             state
                 .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(name, false)]), cancellation)
                 .FirstOrDefaultAsync(row => row.Path == name, cancellation);
+    }
+
+    // A plan that is for what a source has left behind has no later states.
+    private async Task<List<string>> FindOfOtherDirectoryAsync(
+        List<(long Pair, SavedState State)> own,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<string>();
+        foreach (var pair in _snapshots.Keys)
+        {
+            var moves = await TopRecorder.ReadMovesAsync(state, pair, cancellation);
+            var rows = own.Where(one => one.Pair == pair.Id && !one.State.Row.IsDirectory).Select(one => one.State.Row);
+            var byMove = rows.ToLookup(row =>
+                SourceMove.Follow(row.Path, moves.Where(move => move.At > row.PlacedAt)) != row.Path
+            );
+            found.AddRange(byMove.Contains(false) ? byMove[true].Select(row => $"{row.Path}") : []);
+        }
+        return found;
     }
 
     // Once the snapshots around the rename of a directory have expired, only its files tell of it.

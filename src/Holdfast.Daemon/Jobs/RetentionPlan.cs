@@ -72,6 +72,8 @@ internal sealed record RetentionPlan(
             incomplete.AddRange(IncompleteSpan.Find(newest));
             moments.AddRange(await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation));
         }
+        var former = await FindFormerAsync(state, store, deleter, cancellation);
+        moments.AddRange(former.Select(one => one.Last));
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             IsTrash = Retention.HasTrash(config, store),
@@ -81,9 +83,40 @@ internal sealed record RetentionPlan(
             Incomplete = incomplete,
             Moments = moments,
             Beginnings = beginnings,
+            Former =
+            [
+                .. former
+                    .Where(one => one.Rules is not null)
+                    .Select(one => (new RetentionPlanner(one.Rules!, now, config.TimeZone), one.Last)),
+            ],
             Offsets = offsets,
         };
         return new RetentionPlan(state, store, rules, now, planner, deleter);
+    }
+
+    // Backups that no longer write to the store, with their recorded rules and the second of their last snapshot.
+    private static async Task<List<(KeepRules? Rules, long Last)>> FindFormerAsync(
+        IStateDb state,
+        IStore store,
+        Deleter deleter,
+        CancellationToken cancellation
+    )
+    {
+        var former = new List<(KeepRules?, long)>();
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+        {
+            if (
+                copy.Kind == "backup"
+                && store.Facts.Division is null
+                && !deleter.Pairs.Any(pair => pair.Id == copy.Pair.Id)
+                && await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, 1, cancellation)
+                    is [{ IsReconstructed: false } last]
+            )
+                former.Add(
+                    ((await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Keep, last.Time.ToUnixTimeSeconds())
+                );
+        }
+        return former;
     }
 
     /// <summary>How long a job and the other writers of a store keep its versions, also if these are in a trash.</summary>

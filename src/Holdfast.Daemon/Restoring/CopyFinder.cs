@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -288,7 +289,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     private static async ValueTask<bool> IsLeftBehindAsync(PathRecord record, CancellationToken cancellation) =>
         await SourceMove
-            .FormerPaths(record.Path, await SourceMove.ReadAsync(record.Records, record.Pair, cancellation))
+            .FormerPaths(record.Path, await TopRecorder.ReadMovesAsync(record.Records, record.Pair, cancellation))
             .ToAsyncEnumerable()
             .AnyAsync(
                 (one, token) => (record with { Path = one.Path }).ReadAsync(null, token).AnyAsync(token),

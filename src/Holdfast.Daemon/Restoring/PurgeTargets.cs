@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -63,7 +64,7 @@ internal sealed class PurgeTargets(
                 var copy in copies.Where(one => (one.Destination, one.Source) == (target.Store, target.Name.Store))
             )
             {
-                var moves = await SourceMove.ReadAsync(state, copy.Pair, cancellation);
+                var moves = await TopRecorder.ReadMovesAsync(state, copy.Pair, cancellation);
                 foreach (
                     var (path, until) in SourceMove.FormerPaths(target.Name.Path, moves).Where(one => !one.Path.IsRoot)
                 )

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -82,7 +83,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             {
                 // One copy has to know what was deleted where another has not noticed it yet.
                 var all = new List<IAsyncEnumerable<RecordedEntry>> { ReadAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation) };
-                var moves = withDeleted && at == Moment.Latest && part.Copy.Destination != store ? await SourceMove.ReadAsync(state, part.Copy.Pair, cancellation) : [];
+                var moves = withDeleted && at == Moment.Latest && part.Copy.Destination != store ? await TopRecorder.ReadMovesAsync(state, part.Copy.Pair, cancellation) : [];
                 all.AddRange(SourceMove.FormerPaths(directory, moves).Select(former => ReadAsync(part, former.Path, true, null, cancellation)
                     .Where(entry => entry.DeletedAt > 0).Select(entry => entry with { Path = SourceMove.PathNow(entry.Path, entry.DeletedAt, moves) })
                     .Where(entry => !entry.Path.IsRoot && entry.Path.Parent == directory && (after is null || entry.Key.AsSpan().SequenceCompareTo(after) > 0))));

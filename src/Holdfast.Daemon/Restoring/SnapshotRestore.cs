@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
@@ -322,23 +323,44 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             return request;
         var tree = await SavedTree.OpenAsync(state, store, request, cancellation);
         var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
-        // The name of the source would be taken for a directory of the only source of that time.
         if (
-            tree.Parts is [{ Copy.Pair.Job: var job }]
-            && Series.IsOfJob(job)
-            && !top.IsRoot
-            && recorded.Location.Length > 0
-            && !SourceList.Is(recorded.Location)
+            tree.Parts is [var only]
+            && Series.IsOfJob(only.Copy.Pair.Job)
             && recorded.PathOf(location) is null
+            && await HadOtherDirectoryAsync(only, recorded, top, location, cancellation)
         )
             throw new RestoreException(
-                $"{request.Store} has no snapshot of {top} from that time: the job saved only {recorded.Location} then"
+                $"{request.Store} has no snapshot of {location} from that time: the job saved only {recorded.LocationOf(top)} then. "
+                    + $"To get that, run: holdfast restore {request.Store}:{(SourceList.Is(recorded.Location) ? $"{top}/." : ".")} --at SNAPSHOT --to DIR"
             );
         if (tree.Parts is not [var part] || recorded.PathOf(location) is not { } then || then == top)
             return request;
         return await new MovedSources(state, part.Copy).HasMovedAsync(tree, top, then, location, cancellation)
             ? request
             : request.As(request.Path.Rebase(top, then));
+    }
+
+    // Whether the top of a source stands for something else in a snapshot, and not for the same files in another place.
+    private async Task<bool> HadOtherDirectoryAsync(
+        SavedPart part,
+        RecordedNames recorded,
+        TreePath top,
+        string location,
+        CancellationToken cancellation
+    )
+    {
+        if (recorded.Location.Length == 0)
+            return false;
+        if (!top.IsRoot && !SourceList.Is(recorded.Location))
+            return true;
+        var then = recorded.LocationOf(top);
+        return then.StartsWith('/')
+            && OverlapValidator.Below(then, location) is { } inside
+            && (
+                (await TopRecorder.ReadMovesAsync(state, part.Copy.Pair, cancellation)).Any(move =>
+                    (move.From, move.To) == (top, SourceList.Join(top, inside))
+                ) || (Directory.Exists(then) && Directory.EnumerateFileSystemEntries(then).Any())
+            );
     }
 
     // A path with what is in it, the directories above it, and the other files of a database that it belongs to.

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -218,7 +219,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     {
         var found = await _substitutes.MovedAwayAsync(_request.Path, cancellation);
         if (Tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).ToList() is [var job])
-            _moves = await SourceMove.ReadAsync(_state, job.Copy.Pair, cancellation);
+            _moves = await TopRecorder.ReadMovesAsync(_state, job.Copy.Pair, cancellation);
         // A path that is named as the store has it is restored from there.
         if (
             !_request.Path.IsRoot
@@ -236,7 +237,8 @@ internal sealed class SnapshotStore : IAsyncDisposable
     }
 
     private bool IsLeftBehind(SavedEntry saved) =>
-        SourceMove.PathNow(saved.Row.Path, saved.Row.GoneAt, _moves) != saved.Row.Path;
+        SourceMove.PathNow(saved.Row.Path, saved.Row.GoneAt, _moves) != saved.Row.Path
+        || (_request.Source is not null && SourceMove.IsDisplaced(saved.Row.Path, saved.Row.GoneAt, _moves));
 
     private Entry Remember(Item item)
     {

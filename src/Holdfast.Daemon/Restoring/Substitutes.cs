@@ -126,6 +126,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
             async ValueTask<bool> IsInTheWayAsync(TreePath name, CancellationToken token) =>
                 await tree.FindAsync(name, token) is { Row: var row }
                 && SourceMove.PathNow(name, row.GoneAt, moves) == name
+                && !SourceMove.IsDisplaced(name, row.GoneAt, moves)
                 && (name == path || !row.IsDirectory);
         }
         return found;

@@ -1,9 +1,8 @@
-using Holdfast.Engine.Abstractions;
-
 namespace Holdfast.Engine.Model;
 
 /// <summary>
-/// A source has got another directory in the tree of its job: it joined or left a list, or was renamed in one.
+/// A source has got another directory in the tree of its job: it joined or left a list, was renamed in one, or is
+/// now saved from a directory above or below.
 /// Its present files move there. What was deleted before stays under the earlier directory.
 /// </summary>
 /// <param name="From">The earlier directory.</param>
@@ -18,17 +17,23 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
         where was.Top != one.Top
         select new SourceMove(was.Top, one.Top, at);
 
-    /// <summary>The moves of a job, the oldest first.</summary>
-    public static async ValueTask<IReadOnlyList<SourceMove>> ReadAsync(
-        IStateDb state,
-        SyncPair pair,
-        CancellationToken cancellation
-    )
-    {
-        var top = Scope.Of([new ScopeItem(TreePath.Root, false)]);
-        var row = await state.Baselines.ReadAsync(pair, top, cancellation).FirstOrDefaultAsync(cancellation);
-        return row?.Extra?.Names?.Moves ?? [];
-    }
+    /// <summary>
+    /// The moves of sources whose location is now above or below the earlier one. They are none if the files went along.
+    /// </summary>
+    public static IEnumerable<SourceMove> Nested(RecordedSource before, RecordedSource now, long at) =>
+        from was in TopsOf(before)
+        join one in TopsOf(now) on was.Top equals one.Top
+        let isWider = Below(was.Location, one.Location) is not null
+        let inside = Below(was.Location, one.Location) ?? Below(one.Location, was.Location)
+        where inside is not null
+        let inner = SourceList.Join(one.Top, inside!.Value)
+        select isWider ? new SourceMove(one.Top, inner, at) : new SourceMove(inner, one.Top, at);
+
+    /// <summary>Whether a deleted entry is of no source any more, although it lies in the directory that one has now.</summary>
+    public static bool IsDisplaced(TreePath path, long goneAt, IReadOnlyList<SourceMove> moves) =>
+        goneAt > 0
+        && PathNow(path, goneAt, moves) == path
+        && moves.Any(move => move.At >= goneAt && path.IsBelow(move.To));
 
     /// <summary>The path that an earlier one has after some moves. Those of one run happen together.</summary>
     public static TreePath Follow(TreePath path, IEnumerable<SourceMove> moves) =>
@@ -60,6 +65,14 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
     /// <summary>The path that a row would have now. Only those of deleted entries stay behind.</summary>
     public static TreePath PathNow(TreePath path, long goneAt, IReadOnlyList<SourceMove> moves) =>
         goneAt == 0 || moves.Count == 0 ? path : Follow(path, moves.Where(move => move.At >= goneAt));
+
+    private static TreePath? Below(string location, string directory) =>
+        directory.StartsWith('/')
+        && directory.TrimEnd('/') + "/" is var above
+        && location.Length > above.Length
+        && location.StartsWith(above, StringComparison.Ordinal)
+            ? TreePath.From(location[above.Length..].TrimEnd('/'))
+            : (TreePath?)null;
 
     private static IEnumerable<(TreePath Top, string Location)> TopsOf(RecordedSource source) =>
         SourceList.Is(source.Location)

@@ -36,6 +36,9 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Seconds whose state stays as if a period of a calendar rule had ended with them.</summary>
     public IReadOnlyList<long> Moments { get; init; } = [];
 
+    /// <summary>The rules of backups that no longer write to the store. They hold for what was there by their last second.</summary>
+    public IReadOnlyList<(RetentionPlanner Planner, long Last)> Former { get; init; } = [];
+
     /// <summary>The seconds of the oldest snapshots. Each stays while a calendar rule reaches back beyond it.</summary>
     public IReadOnlyList<long> Beginnings { get; init; } = [];
 
@@ -109,6 +112,11 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
                 rules.Deleted is not null && one.Version.WasDeleted && KeepsDeleted(one.Version.Span)
             ),
         ];
+        foreach (var (planner, until) in Former)
+        {
+            foreach (var (i, isKept) in planner.Keeps([.. states.Select(one => one.Span)], exists).Index())
+                isPromised[i] |= isKept && states[i].Span.Until <= until;
+        }
         keeps = [.. keeps.Zip(isPromised, (byRule, asDeleted) => byRule || asDeleted)];
         var intact =
             size is null || IsTrash ? [] : Collapse.FindLastBefore([.. states.Select(one => one.Size), size.Value]);
@@ -241,7 +249,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         for (var i = 0; i < keeps.Length; i++)
         {
             var (version, (seconds, ends, _)) = (versions[i], View(versions[i]));
-            var from = version.From <= version.Until ? version.From : Former(versions, i);
+            var from = version.From <= version.Until ? version.From : BeginningOf(versions, i);
             keeps[i] =
                 !rules.HasRules
                 // The clock has gone back since, so the periods that it ends are not among those before now.
@@ -346,7 +354,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     }
 
     // A version that was placed while the clock was ahead began when the one before it ended.
-    private static long Former(IReadOnlyList<VersionSpan> versions, int i) =>
+    private static long BeginningOf(IReadOnlyList<VersionSpan> versions, int i) =>
         i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
 
     private IEnumerable<long> Ends(KeepRules keep, long seconds) =>

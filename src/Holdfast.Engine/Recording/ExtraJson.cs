@@ -98,12 +98,11 @@ public static class ExtraJson
         return extra;
     }
 
-    // The directories are the root, or have the name of a store.
     private static string TextOf(SourceMove move) =>
-        FormattableString.Invariant($"{move.At}/{TreePath.Show(move.From.Bytes)}/{TreePath.Show(move.To.Bytes)}");
+        FormattableString.Invariant($"{move.At}//{TreePath.Show(move.From.Bytes)}//{TreePath.Show(move.To.Bytes)}");
 
     private static SourceMove ParseMove(string text) =>
-        text.Split('/') is [var at, var from, var to]
+        text.Split("//") is [var at, var from, var to]
         && long.TryParse(at, CultureInfo.InvariantCulture, out var seconds)
             ? new SourceMove(TopOf(from), TopOf(to), seconds)
             : throw new FormatException("a move of a source is malformed");

@@ -60,6 +60,18 @@ public sealed class TopRecorder
             ? new TopRecorder(state, pair, source, selection, isFull) { Settings = settings, Began = began }
             : null;
 
+    /// <summary>The recorded moves of the sources of a job, the oldest first.</summary>
+    public static async ValueTask<IReadOnlyList<SourceMove>> ReadMovesAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    ) =>
+        (await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation))
+            ?.Extra
+            ?.Names
+            ?.Moves
+        ?? [];
+
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>
     /// <param name="announced">Rows that follow, and may be recorded by the recovery after a crash.</param>
@@ -142,7 +154,26 @@ public sealed class TopRecorder
             Targets = ReadTargets(),
             Settings = Settings ?? known.Settings,
         };
-        return now with { Moves = [.. known.Moves, .. SourceMove.Between(known, now, Began.ToUnixTimeSeconds())] };
+        if ((known.Location, known.List) == (now.Location, now.List))
+            return now;
+        var at = Began.ToUnixTimeSeconds();
+        var nested = await SourceMove
+            .Nested(known, now, at)
+            .ToAsyncEnumerable()
+            .Where(HaveFilesStayedAsync)
+            .ToListAsync(cancellation);
+        return now with { Moves = [.. known.Moves, .. SourceMove.Between(known, now, at), .. nested] };
+    }
+
+    // The inner directory has files: in the source if that is wider now, otherwise in the record.
+    private async ValueTask<bool> HaveFilesStayedAsync(SourceMove move, CancellationToken cancellation)
+    {
+        if (!move.To.IsBelow(move.From))
+            return await _state
+                .Baselines.ReadAsync(_pair, Scope.Of([new ScopeItem(move.From, true)]), cancellation)
+                .AnyAsync(row => row is { IsDirectory: false, GoneAt: 0 }, cancellation);
+        var inner = new ListRequest(Scope.Of([new ScopeItem(move.To, true)]), FilterSet.Empty);
+        return await _source.ListAsync(inner, cancellation).AnyAsync(entry => !entry.IsDirectory, cancellation);
     }
 
     private ImmutableDictionary<string, string> ReadTargets() =>

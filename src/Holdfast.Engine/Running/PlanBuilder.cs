@@ -71,7 +71,8 @@ internal sealed class PlanBuilder : IPlanSink
         if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)
             _mounts = new MountRecorder(state.Baselines, pair, mounts);
-        foreach (var mount in missing) Report(mount.ToFinding(request.Run.Id));
+        foreach (var finding in missing.Select(mount => mount.ToFinding(request.Run.Id)))
+            Report(request.IsReadOnly ? finding with { Advice = "mount or restore it; if that is intended, approve the last run of the job" } : finding);
     }
 
     /// <summary>Whether operations are applied before everything is listed.</summary>

@@ -80,6 +80,91 @@ public sealed class ChangedSourcesTests : IDisposable
         Assert.Equal(["plan=plan"], Stage.Tree("data/bridge"));
     }
 
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData(Repository, 0)]
+    [InlineData(Repository, 4)]
+    public async Task A_source_that_is_saved_from_above_keeps_its_past_apart_from_its_neighbors(string format, int days)
+    {
+        Stage.Write("data/anna/thesis", "thesis");
+        Configure("data", format, "data/photos");
+        Stage.Write("data/photos/kept", "kept");
+        Stage.Write("data/photos/anna/old", "deleted");
+        await DaysAsync(1);
+        File.Delete(Stage.Place("data/photos/anna/old"));
+        await DaysAsync(1);
+        Configure("data", format);
+        await DaysAsync(days + 1);
+
+        if (days == 0)
+        {
+            await Stage.RunAsync(ExitCode.Usage, "restore", "data:anna", "--at", "1", "--exact");
+            Assert.Contains(
+                "stood for another directory",
+                await Stage.RunAsync(ExitCode.Refused, "purge", "data:anna"),
+                StringComparison.Ordinal
+            );
+        }
+        await _repository.RunAsync("restore", "data:.");
+
+        Assert.Equal(["thesis=thesis"], Stage.Tree("data/anna"));
+        Assert.Equal(["anna/old=deleted", "kept=kept"], Stage.Tree("data/photos"));
+    }
+
+    [Fact]
+    public async Task A_source_that_is_narrowed_gets_its_own_deleted_files_and_none_of_its_neighbors()
+    {
+        Stage.Write("data/anna/thesis", "thesis");
+        Stage.Write("data/photos/kept", "kept");
+        await SaveAndDeleteAsync("data", "", "photos/old", 0);
+        Configure("data", "", "data/photos");
+        await DaysAsync(1);
+
+        await _repository.RunAsync("restore", "data:.");
+
+        Assert.Equal(["kept=kept", "old=deleted"], Stage.Tree("data/photos"));
+    }
+
+    [Fact]
+    public async Task A_job_that_another_has_replaced_keeps_its_last_snapshot_and_what_its_rules_keep()
+    {
+        Configure("data", "");
+        var config = Stage.Read("holdfast.yaml");
+        Stage.Write("holdfast.yaml", config.Replace("days: 2", "daily: 90", StringComparison.Ordinal));
+        foreach (var text in new[] { "first", "last one" })
+        {
+            Stage.Write("data/tax", text);
+            await DaysAsync(1);
+        }
+        Stage.Write("two/tax", "of another person");
+        Stage.Write(
+            "holdfast.yaml",
+            config.Replace(
+                "backup: { kind: backup, from: data",
+                "other: { kind: backup, from: two",
+                StringComparison.Ordinal
+            )
+        );
+        await DaysAsync(6);
+
+        var all = BackupFixture.Rows(await _repository.RunAsync("snapshots", "one", "--json"));
+        foreach (
+            var (snapshot, text) in all.Where(row => $"{row.GetProperty("job")}" == "backup").Zip(["last one", "first"])
+        )
+        {
+            await _repository.RunAsync(
+                "restore",
+                "one:tax",
+                "--at",
+                $"{snapshot.GetProperty("run")}",
+                "--to",
+                $"./{text}"
+            );
+            Assert.Equal(text, Stage.Read($"{text}/tax"));
+        }
+        Assert.True(Directory.Exists(Stage.Place("first")));
+    }
+
     [Fact]
     public async Task A_deleted_file_in_a_repository_keeps_the_users_of_its_access_control_list()
     {
@@ -185,13 +270,13 @@ public sealed class ChangedSourcesTests : IDisposable
             await _repository.RunAsync("approve", $"{run.GetProperty("id")}");
     }
 
-    private void Configure(string from, string format) =>
+    private void Configure(string from, string format, string place = "data") =>
         Stage.Write(
             "holdfast.yaml",
             $$"""
             timezone: UTC
             stores:
-              data: { kind: local, path: data }
+              data: { kind: local, path: {{place}} }
               two: { kind: local, path: two }
               one: { kind: local, path: one{{format}} }
             jobs:
