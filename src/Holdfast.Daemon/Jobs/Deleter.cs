@@ -36,6 +36,9 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     /// <summary>The records of all jobs that write to the store.</summary>
     public List<SyncPair> Pairs { get; } = [];
 
+    /// <summary>The pairs of backups that no longer write to the store.</summary>
+    public List<SyncPair> Former { get; } = [];
+
     /// <summary>The records of the job, if the files that its source no longer has may be removed now.</summary>
     public SyncPair? Own { get; private set; }
 
@@ -73,6 +76,19 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 && !await HasDamagedDatabaseAsync(state, writer, store, cancellation)
             )
                 deleter.Own = pair;
+        }
+        var copies = store.Facts is { Division: null, IsRepository: false }
+            ? await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)
+            : [];
+        foreach (
+            var copy in copies
+                .Where(one => one.Kind == "backup")
+                .ExceptBy(deleter.Pairs.Select(pair => pair.Id), one => one.Pair.Id)
+        )
+        {
+            deleter.Former.Add(copy.Pair);
+            if (await Questions.FindMassChangeAsync(state, copy.Pair.Job, store.Facts, cancellation) is { } asked)
+                deleter._questions.Add((asked, RetentionReason.Question));
         }
         return deleter;
     }

@@ -72,7 +72,7 @@ internal sealed record RetentionPlan(
             incomplete.AddRange(IncompleteSpan.Find(newest));
             moments.AddRange(await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation));
         }
-        var former = await FindFormerAsync(state, store, deleter, cancellation);
+        var former = await FindFormerAsync(state, deleter, cancellation);
         moments.AddRange(former.Select(one => one.Last));
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
@@ -94,27 +94,21 @@ internal sealed record RetentionPlan(
         return new RetentionPlan(state, store, rules, now, planner, deleter);
     }
 
-    // Backups that no longer write to the store, with their recorded rules and the second of their last snapshot.
+    // The recorded rules of former backups, and the second of their last snapshot.
     private static async Task<List<(KeepRules? Rules, long Last)>> FindFormerAsync(
         IStateDb state,
-        IStore store,
         Deleter deleter,
         CancellationToken cancellation
     )
     {
         var former = new List<(KeepRules?, long)>();
-        foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+        foreach (var pair in deleter.Former)
         {
             if (
-                copy.Kind == "backup"
-                && store.Facts.Division is null
-                && !deleter.Pairs.Any(pair => pair.Id == copy.Pair.Id)
-                && await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, 1, cancellation)
-                    is [{ IsReconstructed: false } last]
+                await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation)
+                is [{ IsReconstructed: false } last]
             )
-                former.Add(
-                    ((await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Keep, last.Time.ToUnixTimeSeconds())
-                );
+                former.Add(((await state.Catalogs.FindAsync(pair, cancellation))?.Keep, last.Time.ToUnixTimeSeconds()));
         }
         return former;
     }
@@ -224,7 +218,11 @@ internal sealed record RetentionPlan(
         if (verdicts.All(one => one.Code > RetentionReason.FirstVersion))
             return verdicts;
         current ??= await FindAsync(last.Path, cancellation);
-        var intact = current is { IsInconsistent: true } ? await FindIntactHashAsync(last.Path, cancellation) : null;
+        // A damaged database that was set aside, or has given way to a new one, is not repaired.
+        var isUnrepaired =
+            current is null or { IsInconsistent: true }
+            || Collapse.IsCutOff(current.Size, file.Max(one => one.Version.Was?.Size ?? 0));
+        var intact = isUnrepaired ? await FindIntactHashAsync(last.Path, current, cancellation) : null;
         var before = verdicts.LastOrDefault(one =>
             !one.Version.WasDamaged && (intact?.Equals(one.Version.Hash) ?? current is { IsDamaged: true })
         );
@@ -233,14 +231,40 @@ internal sealed record RetentionPlan(
             : verdicts;
     }
 
-    // The last content of a file that was consistent when it was saved.
-    private ValueTask<ContentHash?> FindIntactHashAsync(TreePath path, CancellationToken cancellation) =>
-        Deleter
+    // The last consistent content of a file before its last inconsistent one, unless the file is whole again.
+    private async ValueTask<ContentHash?> FindIntactHashAsync(
+        TreePath path,
+        BaselineEntry? current,
+        CancellationToken cancellation
+    )
+    {
+        var rows = await Deleter
             .Pairs.ToAsyncEnumerable()
             .SelectMany(pair => State.Snapshots.StatesOfAsync(pair, path, cancellation))
-            .Where(one => one.Row is { Kind: EntryKind.File, IsInconsistent: false })
-            .Select(one => one.Row.Hash)
-            .LastOrDefaultAsync(cancellation);
+            .Select(one => one.Row)
+            .Where(row => row.Kind == EntryKind.File)
+            .ToListAsync(cancellation);
+        var damaged = current is { IsInconsistent: true } ? rows.Count : rows.FindLastIndex(row => row.IsMalformed);
+        var intact = rows.Take(damaged).LastOrDefault(row => !row.IsInconsistent);
+        return
+            intact is not null
+            && (
+                current is { IsInconsistent: true }
+                || (
+                    current is null
+                        ? await IsSetAsideAsync(rows[damaged], cancellation)
+                        : Collapse.IsCutOff(current.Size, intact.Size)
+                )
+            )
+            ? intact.Hash
+            : null;
+    }
+
+    private ValueTask<bool> IsSetAsideAsync(BaselineEntry damaged, CancellationToken cancellation) =>
+        Deleter
+            .Pairs.ToAsyncEnumerable()
+            .SelectMany(pair => State.Baselines.ReadAsync(pair, Scope.All, cancellation))
+            .AnyAsync(row => row.IsMalformed && Equals(row.Hash, damaged.Hash), cancellation);
 
     // Versions stay under the name that their file had.
     private async Task<BaselineEntry?> FindRenamedAsync(TrashedVersion last, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
 
@@ -31,7 +32,19 @@ internal sealed class PurgeTargets(
         if (config.IsDestination(path.Store))
             return [new PurgeTarget(path.Store, path)];
         var found = names.Of(path).Concat(names.Below(path).Select(inner => inner.Name)).SelectMany(CopiesOf).ToList();
-        found.AddRange(await FindFormerAsync(path, [.. found.Select(one => one.Store)], cancellation));
+        var former = await FindFormerAsync(path, [.. found.Select(one => one.Store)], cancellation);
+        // The jobs of a store of files share one tree, so one plan covers a path for all of them.
+        found.AddRange([
+            .. former.Where(one =>
+                !found.Exists(other =>
+                    other == one
+                    || (
+                        (other.Store, other.Name.Path) == (one.Store, one.Name.Path)
+                        && config.FindStore(one.Store)?.Repository is null
+                    )
+                )
+            ),
+        ]);
         found.AddRange(await FindForeignAsync(SavedNames.InStore(path), cancellation));
         foreach (var place in names.PlacesOf(path).Union([SavedNames.InStore(path)]).Where(one => !one.Path.IsRoot))
             found.AddRange(await FindRemovedAsync(place, cancellation));
@@ -188,7 +201,7 @@ internal sealed class PurgeTargets(
     private IEnumerable<PurgeTarget> CopiesOf(StorePath name) =>
         new CopyFinder(config, state).Destinations(name.Store).Select(store => new PurgeTarget(store, name));
 
-    // A store keeps its copies after it has left a job, or the source has left a list.
+    // A store keeps its copies after it has left a job, the source has left a list, or another job has taken over.
     private async Task<List<PurgeTarget>> FindFormerAsync(
         StorePath path,
         HashSet<string> known,
@@ -198,7 +211,8 @@ internal sealed class PurgeTargets(
         var (found, own) = (new List<PurgeTarget>(), SavedNames.InStore(path));
         if (config.FindStore(own.Store)?.Location is not { } location)
             return found;
-        var former = config.Stores.Select(one => one.Name).Except([.. known, own.Store]).ToList();
+        var absolute = own.Path.IsRoot ? location : $"{location.TrimEnd('/')}/{own.Path}";
+        var former = config.Stores.Select(one => one.Name).Except([own.Store]).ToList();
         // Of a store that no job uses, the state may know nothing, or another name.
         var unused = former.Where(name => !config.Jobs.Any(job => job.Needs(name) || job.Sources.Contains(name)));
         await using var catalogs = await CatalogRecords.ReadAsync(
@@ -213,22 +227,33 @@ internal sealed class PurgeTargets(
         {
             var records = catalogs?.Stores.Contains(store) == true ? catalogs.State : state;
             var copies = await records.Versions.CopiesAsync(store, cancellation);
-            foreach (var copy in copies.Where(one => one.Destination == store))
+            foreach (
+                var copy in copies.Where(one =>
+                    one.Destination == store && (!known.Contains(store) || IsOfFormerJob(one))
+                )
+            )
             {
                 var tree = new SavedTree(records, [new SavedPart(copy, null)]);
+                var recorded = await RecordedNames.ReadAsync(records, tree, cancellation);
                 // The source may have moved since, so its name counts as well as its location.
-                TreePath?[] tops =
+                TreePath?[] paths =
                 [
-                    (await RecordedNames.ReadAsync(records, tree, cancellation)).PathOf(location),
-                    copy.Source == own.Store ? TreePath.Root
-                    : SourceList.StoresOf(copy.Source).Contains(own.Store) ? TreePath.From(own.Store)
+                    recorded.PathOf(location) is { } top ? SourceList.Join(top, own.Path) : recorded.PathOf(absolute),
+                    copy.Source == own.Store ? own.Path
+                    : SourceList.StoresOf(copy.Source).Contains(own.Store)
+                        ? SourceList.Join(TreePath.From(own.Store), own.Path)
                     : (TreePath?)null,
                 ];
-                foreach (var top in tops.OfType<TreePath>())
-                    found.Add(new PurgeTarget(store, new StorePath(copy.Source, SourceList.Join(top, own.Path))));
+                found.AddRange(
+                    paths.OfType<TreePath>().Select(saved => new PurgeTarget(store, new StorePath(copy.Source, saved)))
+                );
             }
         }
         return [.. found.Distinct()];
+
+        bool IsOfFormerJob(RecordedCopy copy) =>
+            !Series.IsForeign(copy.Pair.Job)
+            && config.FindJob(SharePart.ShareOf(copy.Pair.Job) ?? copy.Pair.Job)?.To.Contains(copy.Destination) != true;
 
         ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken token) =>
             stores.OpenAsync(name, writable, token);

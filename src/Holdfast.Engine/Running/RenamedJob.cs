@@ -42,6 +42,8 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
         var row = await state.Baselines.ReadAsync(copy.Pair, top, cancellation).FirstOrDefaultAsync(cancellation);
         if (copy.Source == source.Facts.Name || row?.Extra?.Names?.Location == source.Facts.Location)
             return true;
+        if (SourceList.StoresOf(source.Facts.Location).Contains(row?.Extra?.Names?.Location))
+            return true;
         // After a loss, the sources of a list often come back one by one.
         if (
             SourcesOf(copy.Source, row?.Extra?.Names?.Location)

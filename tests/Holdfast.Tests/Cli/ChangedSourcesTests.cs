@@ -165,6 +165,43 @@ public sealed class ChangedSourcesTests : IDisposable
         Assert.True(Directory.Exists(Stage.Place("first")));
     }
 
+    [Theory]
+    [InlineData("", "data/in", "[data, two]", true)]
+    [InlineData("", "data", "[data]", false)]
+    [InlineData(Repository, "data/in", "[data, two]", true)]
+    [InlineData(Repository, "data", "[data]", false)]
+    public async Task A_purge_reaches_what_the_job_of_a_lost_machine_has_saved(
+        string format,
+        string place,
+        string from,
+        bool isContinued
+    )
+    {
+        Configure("data", format, "data/in");
+        Stage.Write("two/own", "own");
+        Stage.Write("data/in/donors", "secret");
+        await DaysAsync(1, "data/in");
+        _repository.LoseState();
+        Configure(from, format, place);
+        Stage.Write(
+            "holdfast.yaml",
+            Stage.Read("holdfast.yaml").Replace("backup: {", "other: {", StringComparison.Ordinal)
+        );
+        File.Delete(Stage.Place("data/in/donors"));
+        await _repository.RunAsync("stores", "take-over", "one");
+        await DaysAsync(1, "data/in");
+
+        await PurgeAsync(Stage.Place("data/in/donors"));
+
+        var jobs = BackupFixture
+            .Rows(await _repository.RunAsync("snapshots", "one", "--json"))
+            .Select(row => $"{row.GetProperty("job")}");
+        Assert.Equal(isContinued ? ["other", "other"] : ["other", "backup"], jobs);
+        Assert.Empty(Directory.GetFiles(Stage.Place("one"), "donors", SearchOption.AllDirectories));
+        if (format == Repository)
+            Assert.DoesNotContain("/donors", await _repository.ResticAsync("find", "donors"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_deleted_file_in_a_repository_keeps_the_users_of_its_access_control_list()
     {
@@ -250,11 +287,11 @@ public sealed class ChangedSourcesTests : IDisposable
         await DaysAsync(days + 1);
     }
 
-    private async Task DaysAsync(int count)
+    private async Task DaysAsync(int count, string place = "data")
     {
         for (var day = 0; day < count; day++)
         {
-            Stage.Write("data/diary", $"{Stage.Time.GetUtcNow()}");
+            Stage.Write($"{place}/diary", $"{Stage.Time.GetUtcNow()}");
             // A source that has left the job counts as missing until that is approved.
             var (code, told) = await Stage.TryAsync("run", "--json");
             if (code != ExitCode.Done)

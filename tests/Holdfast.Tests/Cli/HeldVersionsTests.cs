@@ -35,6 +35,9 @@ public sealed class HeldVersionsTests : IDisposable
     [Fact]
     public async Task The_last_version_stays_for_an_hour_without_a_question()
     {
+        // The first snapshot stays for the rest of its day.
+        WriteAll("sketch");
+        await _stage.DayAsync();
         WriteAll("drawing");
         await _stage.RunAsync(ExitCode.Done, "run", "backup");
         var truth = _stage.Tree("data");
@@ -42,7 +45,7 @@ public sealed class HeldVersionsTests : IDisposable
         WriteAll("scrambled");
         await _stage.RunAsync(ExitCode.Done, "run", "backup");
 
-        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "2", "--to", "./back");
         Assert.Equal(truth, _stage.Tree("back"));
         _stage.Time.Advance(TimeSpan.FromHours(2));
         Assert.Contains("retention deleted", await _stage.RunAsync(ExitCode.Done, "run"), StringComparison.Ordinal);

@@ -54,6 +54,35 @@ public sealed class MassChangeHoldTests : IDisposable
     }
 
     [Fact]
+    public async Task Neither_does_a_job_of_another_source_that_takes_the_store_over()
+    {
+        WriteAll("work");
+        await DayAsync(ExitCode.Done);
+        WriteAll("encrypted");
+        await DayAsync(ExitCode.Refused);
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        _stage.Write("two/other", "other");
+        _stage.Write(
+            "holdfast.yaml",
+            _stage
+                .Read("holdfast.yaml")
+                .Replace("data", "two", StringComparison.Ordinal)
+                .Replace("backup: {", "later: {", StringComparison.Ordinal)
+        );
+        await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
+
+        for (var day = 0; day < 4; day++)
+            await DayAsync(ExitCode.Done);
+
+        Assert.Equal(
+            80,
+            Directory
+                .GetFiles(_stage.Place("one/.holdfast/trash"), "*", SearchOption.AllDirectories)
+                .Count(file => File.ReadAllText(file) == "work")
+        );
+    }
+
+    [Fact]
     public async Task A_first_run_asks_before_it_overwrites_newer_work()
     {
         _stage.Write("data/thesis", "old");

@@ -27,7 +27,7 @@ public sealed partial class SuggestedCommandTests
     }
 
     [Theory]
-    [InlineData("recover --from X --key X", "--key")]
+    [InlineData("recover --from X --exact", "--exact")]
     [InlineData("stores take-over X --force", "--force")]
     [InlineData("stores takeover X", "takeover")]
     [InlineData("recovery", "recovery")]
