@@ -136,6 +136,16 @@ public sealed class ClosedDatabaseTests : IDisposable
             (await _lab.RunAsync("plan", "backup")).Output,
             StringComparison.Ordinal
         );
+
+        // A new, empty database is no repair.
+        File.Move(_lab.Source("a.db"), _lab.Source("a.broken"));
+        Execute("a.db", "CREATE TABLE notes (text)");
+        (await _lab.RunAsync("run")).Ended(0);
+        Assert.Contains(
+            "would delete 2 expired versions",
+            (await _lab.RunAsync("plan", "backup")).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
