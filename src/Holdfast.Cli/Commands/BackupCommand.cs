@@ -90,6 +90,11 @@ internal sealed class BackupCommand(GlobalOptions globals)
         var context = globals.Context;
         if (parse.GetValue(_places) is not [_, _, ..] places || places.Contains(""))
             throw Wrong("usage: holdfast backup FOLDER... DESTINATION; to repeat all backups: holdfast run");
+        if (
+            Array.Find(places, place => place.StartsWith("--", StringComparison.Ordinal)) is { } option
+            && !Path.Exists(context.FullPath(option))
+        )
+            throw Wrong($"backup has no option {option}; usage: holdfast backup FOLDER... DESTINATION");
         if (RemoteServer.Of(context, parse.GetValue(globals.Server), parse.GetValue(globals.TokenFile)) is not null)
             throw Wrong("backup cannot be combined with --server: run it on the machine itself");
         string[] keys = [.. (parse.GetValue(_keys) ?? []).Select(context.FullPath)];

@@ -82,7 +82,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             foreach (var part in parts)
             {
                 // One copy has to know what was deleted where another has not noticed it yet.
-                var all = new List<IAsyncEnumerable<RecordedEntry>> { ReadAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation) };
+                var all = new List<IAsyncEnumerable<RecordedEntry>> { ReadAsNowAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation) };
                 var moves = withDeleted && at == Moment.Latest && part.Copy.Destination != store ? await TopRecorder.ReadMovesAsync(state, part.Copy.Pair, cancellation) : [];
                 all.AddRange(SourceMove.FormerPaths(directory, moves).Select(former => ReadAsync(part, former.Path, true, null, cancellation)
                     .Where(entry => entry.DeletedAt > 0).Select(entry => entry with { Path = SourceMove.PathNow(entry.Path, entry.DeletedAt, moves) })
@@ -134,6 +134,29 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             return last.Entry.DeletedAt > 0 ? last : last with { Entry = last.Entry with { DeletedAt = deleted.Entry.DeletedAt } };
         if (present?.Entry.TotalSize is null) return present ?? deleted;
         return present with { Entry = present.Entry with { TotalSize = entries.Max(one => one.Entry.TotalSize) } };
+    }
+
+    // The paths of a source are those of today, also in a snapshot from before it got another directory in its job.
+    private async IAsyncEnumerable<RecordedEntry> ReadAsNowAsync(
+        SavedPart part, TreePath directory, bool withDeleted, byte[]? after, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var later = at == Moment.Latest || part.Copy.Destination == store ? [] : await FindLaterMovesAsync(part, cancellation);
+        var then = SourceMove.Retrace(directory, later);
+        var entries = later.Count == 0 ? ReadAsync(part, directory, withDeleted, after, cancellation) : ReadAsync(part, then, withDeleted, null, cancellation)
+            .Select(entry => entry with { Path = SourceMove.Follow(entry.Path, later) })
+            .Where(entry => !entry.Path.IsRoot && entry.Path.Parent == directory)
+            .Concat(later.Select(move => SourceMove.Follow(move.To, later.Where(next => next.At > move.At)))
+                .SelectMany(top => top.AndAbove()).Where(path => !path.IsRoot && path.Parent == directory)
+                .Select(path => new RecordedEntry(path, EntryKind.Directory, 0, part.Found!.Snapshot.Time.ToUnixTimeSeconds() * 1_000_000_000, 0, 0)).ToAsyncEnumerable())
+            .DistinctBy(entry => (entry.Path, entry.IsDirectory)).Order(KeyComparer.Instance)
+            .Where(entry => after is null || entry.Key.AsSpan().SequenceCompareTo(after) > 0);
+        await foreach (var entry in entries) yield return entry;
+    }
+
+    private async Task<List<SourceMove>> FindLaterMovesAsync(SavedPart part, CancellationToken cancellation)
+    {
+        var then = (await new SavedTree(state, [part]).FindAsync(TreePath.Root, cancellation))?.Row.Extra?.Names?.Moves ?? [];
+        return [.. (await TopRecorder.ReadMovesAsync(state, part.Copy.Pair, cancellation)).Except(then)];
     }
 
     private async IAsyncEnumerable<RecordedEntry> ReadAsync(SavedPart part, TreePath directory, bool withDeleted, byte[]? after, [EnumeratorCancellation] CancellationToken cancellation)

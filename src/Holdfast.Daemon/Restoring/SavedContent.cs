@@ -21,7 +21,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     /// <summary>The same if the records are those of a catalog, which can be read again when later runs have outdated it.</summary>
     public bool MayReadAgain { get; init; }
 
-    /// <summary>Whether the files have failed before, so that intact copies of their other names come first.</summary>
+    /// <summary>Whether the files have failed before, so that their other places are tried too.</summary>
     public bool IsSecondTry { get; init; }
 
     /// <summary>Whether a file was left because a run may be replacing it.</summary>
@@ -61,6 +61,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         if (
             saved.State.Until == 0
             && !row.IsDamaged
+            && !IsSecondTry
             && await TryOpenTrustedAsync(new ContentPlace(row.Path, row), row, cancellation) is { } current
         )
             return Checked(current, row, isChanged: false);

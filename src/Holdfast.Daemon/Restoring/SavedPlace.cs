@@ -48,13 +48,17 @@ internal sealed record SavedPlace(
         if (recorded.Location.Length == 0 || places.Count == 0)
             throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");
         var source = isList ? SourceList.NameOf(places.Keys) : places.Keys.Single();
+        var inner = recorded
+            .Below(new StorePath(source, request.Path))
+            .Select(one => one.Name.Path)
+            .Where(path => places.ContainsKey($"{path}"));
         return
         [
-            .. from one in recorded
-                .Below(new StorePath(source, request.Path))
-                .Where(inner => places.ContainsKey($"{inner.Name.Path}"))
-                .Select(inner => request with { Path = inner.Name.Path })
-                .Prepend(request)
+            .. from path in (await FindTopsAsync(tree, request, cancellation)).Concat(inner)
+            let one = request with
+            {
+                Path = path,
+            }
             from part in one.ForStoresOf(source)
             let location = places[part.Store]
             select new SavedPlace(
@@ -103,6 +107,19 @@ internal sealed record SavedPlace(
         }
         return ordered;
     }
+
+    // restic saves several paths in one tree that begins at the root, unless they were given as relative ones.
+    private static async Task<TreePath[]> FindTopsAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        CancellationToken cancellation
+    ) =>
+        request.Path.IsRoot
+        && SeriesChoice.TopsOf(tree.Parts[0].Copy) is { Length: > 1 } tops
+        && await tops.ToAsyncEnumerable()
+            .AllAsync(async (top, token) => await tree.FindAsync(top, token) is not null, cancellation)
+            ? Array.FindAll(tops, top => !Array.Exists(tops, top.IsBelow))
+            : [request.Path];
 
     // A source that was named through a link returns to its directory, unless this machine has one of that name.
     private static string DirectoryOf(RecordedNames recorded, string location, IEnumerable<string> all)

@@ -213,7 +213,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             MetRun = saved.MetRun,
             Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [],
             Unreadable = past.Unreadable,
-            HasOtherNames = await past
+            HasOtherCopies = await past
                 .Unreadable.Values.ToAsyncEnumerable()
                 .AnyAsync(HasOtherCopiesAsync, cancellation),
             Failed = [.. result.Failed, .. past.Missing],
@@ -267,8 +267,14 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
 
         async ValueTask<bool> HasOtherCopiesAsync(TreePath path, CancellationToken token) =>
             !from.Facts.IsRepository
-            && await saved.Tree.FindAsync(path, token) is { Row.Links: > 1 }
-            && (!from.Facts.Fidelity.HardLinks || await from.StatAsync(path, token) is { Links: 1 });
+            && await saved.Tree.FindAsync(path, token) is { } file
+            && (
+                (await state.Snapshots.FindPlacesAsync(file.Part.Copy.Pair, file.Row, token)).Count > 1
+                || (
+                    file.Row.Links > 1
+                    && (!from.Facts.Fidelity.HardLinks || await from.StatAsync(path, token) is { Links: 1 })
+                )
+            );
     }
 
     private async Task<List<IReadOnlyList<Selection>>> WithRuleFilesAsync(

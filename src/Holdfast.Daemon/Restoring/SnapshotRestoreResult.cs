@@ -14,8 +14,8 @@ internal sealed record SnapshotRestoreResult(RunRecord Run, IReadOnlyList<Findin
     /// <summary>How many of those are hard links to others of them. The run counts these as changed.</summary>
     public int FailedLinks { get; init; }
 
-    /// <summary>Whether some are hard links whose other names have copies of their own in the same store.</summary>
-    public bool HasOtherNames { get; init; }
+    /// <summary>Whether the same store has other copies of some: versions, or those of their hard links.</summary>
+    public bool HasOtherCopies { get; init; }
 
     /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
     public SnapshotRestoreResult With(IReadOnlyList<Finding> catalogs) =>

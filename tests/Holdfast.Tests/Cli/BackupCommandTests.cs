@@ -485,6 +485,7 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("photos", "usage")]
     [InlineData("photos missing ../mnt/disk", "directory not found")]
     [InlineData("photos/a.jpg ../mnt/disk", "not a directory")]
+    [InlineData("photos --to ../mnt/disk", "has no option --to")]
     [InlineData("photos photos/copy", "inside")]
     [InlineData("photos ../unmounted/disk", "mounted")]
     [InlineData("photos ada@nas:backup", "sftp://")]

@@ -47,6 +47,49 @@ public sealed class ChangedSourcesTests : IDisposable
             Assert.DoesNotContain("/offer", await _repository.ResticAsync("find", "offer"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_earlier_snapshot_of_a_widened_source_is_listed_with_the_paths_of_today()
+    {
+        Stage.Write("data/user/doc/own", "own");
+        Stage.Write("data/doc/other", "other");
+        Configure("data", "", "data/user");
+        await DaysAsync(1, "data/user");
+        Configure("data", "");
+        await DaysAsync(1, "data/user");
+
+        Assert.Equal(["user"], await ListAsync("data:."));
+        Assert.Equal(["user/doc/own"], await ListAsync("data:user/doc"));
+        await Stage.RunAsync(ExitCode.Failed, "ls", "data:doc", "--at", "1");
+
+        async Task<IEnumerable<string?>> ListAsync(string path) =>
+            BackupFixture
+                .Rows(await _repository.RunAsync("ls", path, "--at", "1", "--json"))
+                .Select(row => row.GetProperty("path").GetString());
+    }
+
+    [Fact]
+    public async Task A_file_that_a_later_job_replaced_by_one_of_its_size_and_time_is_restored()
+    {
+        Stage.Write("data/cover", "first");
+        Stage.Write("two/cover", "other");
+        File.SetLastWriteTimeUtc(Stage.Place("two/cover"), File.GetLastWriteTimeUtc(Stage.Place("data/cover")));
+        Configure("data", "");
+        await _repository.RunAsync("run");
+        var then = Stage.Time.GetUtcNow().AddMinutes(1);
+        Stage.Time.Advance(TimeSpan.FromHours(1));
+        Configure("two, conflict: overwrite", "");
+        Stage.Write(
+            "holdfast.yaml",
+            Stage.Read("holdfast.yaml").Replace("backup: {", "later: {", StringComparison.Ordinal)
+        );
+        await _repository.RunAsync("run");
+        Assert.Equal("other", Stage.Read("one/cover"));
+
+        await _repository.RunAsync("restore", "one:cover", "--at", $"{then:O}", "--to", "./back");
+
+        Assert.Equal(["cover=first"], Stage.Tree("back"));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(Repository)]

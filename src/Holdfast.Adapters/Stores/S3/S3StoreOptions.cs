@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.S3;
 public sealed record S3StoreOptions : NetworkStoreOptions
 {
     /// <summary>The usual options.</summary>
-    public S3StoreOptions() => (Parallel, MaxParallel, Lease) = (32, 128, TimeSpan.FromMinutes(2));
+    public S3StoreOptions() => (Parallel, MaxParallel, Lease) = (32, 256, TimeSpan.FromMinutes(2));
 
     /// <summary>The bucket.</summary>
     public required string Bucket { get; init; }

@@ -159,9 +159,9 @@ internal sealed class RestoreFromCopies(
                     i--;
                     continue;
                 }
-                if (ended.HasOtherNames && asked.Only is null)
+                if (ended.HasOtherCopies && asked.Only is null)
                 {
-                    await report($"Trying the copies of their hard links in {copy.Store}");
+                    await report($"Trying their other copies in {copy.Store}");
                     (i, repeats) = (i - 1, 1);
                     continue;
                 }

@@ -152,6 +152,22 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Contains("restic cannot", await Stage.RunAsync(ExitCode.Failed, "verify"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Several_paths_that_restic_saved_return_to_their_places()
+    {
+        Stage.Write("data/f", "of data");
+        Stage.Write("two/in/g", "of two");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"), Stage.Place("two/in"));
+        Directory.Delete(Stage.Place("data"), recursive: true);
+        Directory.Delete(Stage.Place("two"), recursive: true);
+
+        await WithBackupAsync("restore", "--in-place");
+
+        Assert.Equal(["f=of data"], Stage.Tree("data"));
+        Assert.Equal(["in/g=of two"], Stage.Tree("two"));
+    }
+
     private async Task RunAsync(params string[] jobs)
     {
         foreach (var job in jobs)
