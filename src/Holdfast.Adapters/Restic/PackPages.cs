@@ -11,7 +11,7 @@ namespace Holdfast.Adapters.Restic;
 internal sealed class PackPages(Repository repository) : IAsyncDisposable
 {
     private const int PageSize = 4 << 20;
-    private const int MaxPages = 32;
+    private const int MaxPages = 16;
 
     // For each byte that is used, so many may be fetched.
     private const int Waste = 8;
@@ -26,20 +26,31 @@ internal sealed class PackPages(Repository repository) : IAsyncDisposable
     /// <summary>Reads a blob as it is stored, and returns the length. That is less if the pack is cut short.</summary>
     public async ValueTask<int> ReadAsync(BlobCopy copy, Memory<byte> buffer, CancellationToken cancellation)
     {
-        var (offset, filled) = ((long)copy.Packed.Offset, 0);
         if (!repository.Files.IsRemote || copy.IsDamaged || FindPages(copy) is not { } pages)
             return await ReadDirectlyAsync(copy, buffer, cancellation);
-        foreach (var page in pages)
+        try
         {
-            var bytes = await page.WaitAsync(cancellation);
-            var from = (int)((offset + filled) % PageSize);
-            var length = Math.Min(Math.Min(PageSize - from, buffer.Length - filled), bytes.Length - from);
-            if (length <= 0)
-                return await ReadDirectlyAsync(copy, buffer, cancellation);
-            bytes.Slice(from, length).CopyTo(buffer[filled..]);
-            filled += length;
+            var filled = 0;
+            foreach (var page in pages)
+            {
+                var from = (int)((copy.Packed.Offset + filled) % PageSize);
+                var length = Math.Min(buffer.Length - filled, await page.Length.WaitAsync(cancellation) - from);
+                if (length <= 0)
+                    break;
+                page.Bytes.AsMemory(from, length).CopyTo(buffer[filled..]);
+                filled += length;
+                if (from + length < PageSize)
+                    break;
+            }
+            if (filled == buffer.Length)
+                return filled;
         }
-        return filled;
+        finally
+        {
+            lock (_gate)
+                Array.ForEach(pages, page => page.Readers--);
+        }
+        return await ReadDirectlyAsync(copy, buffer, cancellation);
     }
 
     /// <summary>The same, without any page.</summary>
@@ -53,20 +64,20 @@ internal sealed class PackPages(Repository repository) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_pages.Values.Any(page => !page.Bytes.IsCompleted))
+        if (_pages.Values.Any(page => !page.Length.IsCompleted))
             await _stop.CancelAsync();
-        await Task.WhenAll(_pages.Values.Select(page => page.Bytes));
+        await Task.WhenAll(_pages.Values.Select(page => page.Length));
         _stop.Dispose();
     }
 
-    // Null if the blob is better read by itself.
-    private Task<ReadOnlyMemory<byte>>[]? FindPages(BlobCopy copy)
+    // Null if the blob is better read by itself. The caller is a reader of each page.
+    private Page[]? FindPages(BlobCopy copy)
     {
         var (id, blob) = (copy.Pack, copy.Packed);
         var (first, last) = (blob.Offset / PageSize, ((long)blob.Offset + blob.Length - 1) / PageSize);
         lock (_gate)
         {
-            _credit = Math.Min(_credit + ((long)Waste * blob.Length), 4L * MaxPages * PageSize);
+            _credit = Math.Min(_credit + ((long)Waste * blob.Length), 8L * MaxPages * PageSize);
             var (reads, size) = _packs.GetValueOrDefault(id);
             if (reads == 1)
                 size = repository.Index.FindPack(id)?.Size() ?? 0;
@@ -75,48 +86,59 @@ internal sealed class PackPages(Repository repository) : IAsyncDisposable
             var lacking = numbers.Count(number => !_pages.ContainsKey((id, number)));
             if (reads == 0 || numbers.Length > 3 || (long)lacking * PageSize > Math.Max(_credit, 0))
                 return null;
-            var found = Array.ConvertAll(numbers, number => Fetch(id, number, size));
+            var found = new Page[numbers.Length];
+            foreach (var (i, number) in numbers.Index())
+                (found[i] = Fetch(id, number, size)).Readers++;
             if (reads > 2 && (last + 1) * PageSize < size && _credit > 4L * PageSize)
                 _ = Fetch(id, last + 1, size);
             return found;
         }
     }
 
-    private Task<ReadOnlyMemory<byte>> Fetch(ObjectId pack, long number, long size)
+    private Page Fetch(ObjectId pack, long number, long size)
     {
         if (!_pages.TryGetValue((pack, number), out var page))
         {
-            if (
-                _pages.Count >= MaxPages
-                && _pages.Where(one => one.Value.Bytes.IsCompleted).OrderBy(one => one.Value.Used).FirstOrDefault()
-                    is { Value: not null } oldest
-            )
-                _pages.Remove(oldest.Key);
+            var bytes = Evict() ?? GC.AllocateUninitializedArray<byte>(PageSize);
             var length = (int)Math.Clamp(size - (number * PageSize), 0, PageSize);
             _credit -= length;
-            _pages[(pack, number)] = page = new Page(Task.Run(() => FetchAsync(pack, number * PageSize, length)));
+            var fetched = Task.Run(() => FetchAsync(pack, number * PageSize, bytes.AsMemory(0, length)));
+            _pages[(pack, number)] = page = new Page(bytes, fetched);
         }
         page.Used = ++_clock;
-        return page.Bytes;
+        return page;
     }
 
-    private async Task<ReadOnlyMemory<byte>> FetchAsync(ObjectId pack, long offset, int length)
+    // Returns the buffer of a page that had to go. Left to the garbage collector, these would pile up.
+    private byte[]? Evict()
     {
-        var bytes = GC.AllocateUninitializedArray<byte>(length);
+        if (_pages.Count < MaxPages)
+            return null;
+        var (key, oldest) = _pages
+            .Where(one => one.Value is { Readers: 0, Length.IsCompleted: true })
+            .OrderBy(one => one.Value.Used)
+            .FirstOrDefault();
+        return oldest is not null && _pages.Remove(key) ? oldest.Bytes : null;
+    }
+
+    private async Task<int> FetchAsync(ObjectId pack, long offset, Memory<byte> bytes)
+    {
         try
         {
             var path = RepositoryFiles.PathOf(RepositoryFiles.Data, pack);
-            return bytes.AsMemory(0, await repository.Files.Objects.ReadObjectAsync(path, offset, bytes, _stop.Token));
+            return await repository.Files.Objects.ReadObjectAsync(path, offset, bytes, _stop.Token);
         }
         catch (Exception e) when (e is StoreException or OperationCanceledException)
         {
             // Each blob is then read by itself, which reports the error if it lasts.
-            return default;
+            return 0;
         }
     }
 
-    private sealed record Page(Task<ReadOnlyMemory<byte>> Bytes)
+    private sealed record Page(byte[] Bytes, Task<int> Length)
     {
         public long Used { get; set; }
+
+        public int Readers { get; set; }
     }
 }
