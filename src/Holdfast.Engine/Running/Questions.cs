@@ -108,6 +108,17 @@ public static class Questions
         }
     }
 
+    /// <summary>Answers the question of a run without running its job.</summary>
+    /// <returns>The run as it is recorded now.</returns>
+    public static async Task<RunRecord> CloseAsync(IStateDb state, RunRecord run, CancellationToken cancellation)
+    {
+        await AnswerAsync(state, run, cancellation);
+        await state.Runs.DropPlanAsync(run.Id, cancellation);
+        var answered = Answered(run, "approved after its job was removed");
+        await RunLifecycle.AmendAsync(state.Runs, answered);
+        return answered;
+    }
+
     /// <summary>What a run of a job in parts asks: the runs of its parts that need approval, in the order of the parts. Empty for other runs.</summary>
     public static async ValueTask<IReadOnlyList<RunRecord>> OfPartsAsync(IStateDb state, RunRecord run, CancellationToken cancellation)
     {

@@ -59,7 +59,7 @@ public sealed class MassChangeHoldTests : IDisposable
         WriteAll("work");
         await DayAsync(ExitCode.Done);
         WriteAll("encrypted");
-        await DayAsync(ExitCode.Refused);
+        var change = await DayAsync(ExitCode.Refused);
         Directory.Delete(_stage.Place("state"), recursive: true);
         _stage.Write("two/other", "other");
         _stage.Write(
@@ -74,12 +74,15 @@ public sealed class MassChangeHoldTests : IDisposable
         for (var day = 0; day < 4; day++)
             await DayAsync(ExitCode.Done);
 
-        Assert.Equal(
-            80,
+        Assert.Equal(80, CountHeld());
+        await _stage.RunAsync(ExitCode.Done, "approve", change);
+        await DayAsync(ExitCode.Done);
+        Assert.Equal(0, CountHeld());
+
+        int CountHeld() =>
             Directory
-                .GetFiles(_stage.Place("one/.holdfast/trash"), "*", SearchOption.AllDirectories)
-                .Count(file => File.ReadAllText(file) == "work")
-        );
+                .GetFiles(_stage.Place("one/.holdfast"), "*", SearchOption.AllDirectories)
+                .Count(file => File.ReadAllText(file) == "work");
     }
 
     [Fact]

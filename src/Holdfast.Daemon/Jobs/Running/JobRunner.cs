@@ -158,6 +158,9 @@ internal sealed class JobRunner(
                 gate is null ? PurgeAsync(cancellation) : gate.ReserveAsync([run.Destination], PurgeAsync, cancellation)
             );
         }
+        // A job that was removed has nothing left to do, but its mass change holds versions.
+        if (Config.FindJob(run.Job) is null && run.Reasons.HasFlag(RunReasons.Overwritten))
+            return await Questions.CloseAsync(State, run, cancellation);
         var job = Find(run.Job);
         if (!HasPlan(run))
         {
