@@ -1,6 +1,7 @@
 using System.Globalization;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -74,10 +75,30 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
             Sources = await new MovedSources(state, copy).FindAsync([.. sources], Folders, cancellation),
             Settings =
             [
-                .. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : []),
+                .. SettingsOf(keep, WithoutInnerSources(top?.Extra, names), isList ? names : []),
                 .. carried.OfJob(copy.Kind, isOnServer: store.Kind != "local"),
             ],
             Schedule = [.. carried.Schedule],
+        };
+    }
+
+    // The rule that leaves out a source inside of another one follows from the list, which may be another one now.
+    private static Selection WithoutInnerSources(ExtraMetadata? top, IReadOnlyList<string> names)
+    {
+        var selection = top?.Selection ?? Selection.All;
+        var places = SourceList
+            .StoresOf(top?.Names?.Location)
+            .Select(place => top?.Names?.Targets.GetValueOrDefault(place) ?? place)
+            .ToList();
+        var derived =
+            from outer in names.Zip(places)
+            from inner in places
+            let inside = OverlapValidator.Below(inner, outer.Second)
+            where inside is not null
+            select FilterRule.OfContent($"/{outer.First}/{inside!.Value.Utf8}", "").Text;
+        return selection with
+        {
+            Filters = new FilterSet([.. selection.Filters.Rules.Where(rule => !derived.Contains(rule.Text))]),
         };
     }
 

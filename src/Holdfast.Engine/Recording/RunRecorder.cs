@@ -94,7 +94,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
-    /// <summary>The first operations whose files were gone when their turn came.</summary>
+    /// <summary>The first operations whose files no longer had their names when their turn came.</summary>
     public List<Operation> Vanished { get; } = [];
 
     /// <summary>The git repositories that were saved while they were in use.</summary>
@@ -202,6 +202,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             if (Vanished.Count < MaxVanished) Vanished.Add(outcome.Operation);
             return;
         }
+        // A rotated log has left its name to another file.
+        if (outcome is { SourceRead: { Inode: not 0 } found, Operation.Source: { IsFile: true, Btime: not 0 } planned } && found.Inode != planned.Inode && Vanished.Count < MaxVanished)
+            Vanished.Add(outcome.Operation);
         // The size of a document that is exported is only known after it was read.
         var isExported = outcome.Operation is { Kind: OperationKind.Create or OperationKind.Replace, Source.IsSizeUnknown: true };
         var bytes = outcome.HadContent ? 0 : isExported && outcome.SourceRead is { } read ? read.Size : outcome.Operation.Bytes;

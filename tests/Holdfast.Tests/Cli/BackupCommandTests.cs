@@ -291,6 +291,23 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_source_that_is_continued_without_the_one_inside_it_saves_that_too()
+    {
+        Write("home/photos/raw/1", "1");
+        await SucceedAsync("backup", "photos/raw", "../mnt/disk");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        LoseSettings();
+
+        await RunAsync("backup", "photos", "../mnt/disk");
+        await SucceedAsync("stores", "take-over", "disk");
+        var run = BackupFixture.Rows((await RunAsync("run", "--json")).Output)[0];
+        await SucceedAsync("approve", $"{run.GetProperty("id")}");
+
+        Assert.DoesNotContain("filters", Read(Config), StringComparison.Ordinal);
+        Assert.Equal("1", Read("mnt/disk/photos/raw/1"));
+    }
+
+    [Fact]
     public async Task Sources_that_come_back_one_by_one_continue_one_history()
     {
         Write("home/mail/1", "1");

@@ -52,6 +52,29 @@ public sealed class RenamedDuringRunTests
         Assert.Equal(size, new FileInfo($"{destination}/moved/new").Length);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_whose_name_another_one_has_taken_is_saved_under_its_new_name(bool wasSaved)
+    {
+        await using var lab = new EngineFixture(local: true);
+        var (log, copy) = ($"{lab.Root}/source/log/app", $"{lab.Root}/destination/log/app");
+        await lab.BuildAsync(lab.Source, wasSaved ? "log/app = monday" : "log/");
+        await SaveAsync(lab, () => { });
+        File.WriteAllText(log, "monday and tuesday");
+        File.SetLastWriteTimeUtc(log, lab.Time.GetUtcNow().UtcDateTime.AddHours(-1));
+
+        await SaveAsync(lab, Rotate);
+
+        Assert.Equal(("wednesday", "monday and tuesday"), (File.ReadAllText(copy), File.ReadAllText($"{copy}.1")));
+
+        void Rotate()
+        {
+            File.Move(log, $"{log}.1");
+            File.WriteAllText(log, "wednesday");
+        }
+    }
+
     private static async Task SaveAsync(EngineFixture lab, Action afterScan)
     {
         var request = lab.Request(new MirrorRules { IsBackup = true }) with

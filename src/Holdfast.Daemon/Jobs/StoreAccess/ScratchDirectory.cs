@@ -17,6 +17,8 @@ internal sealed class ScratchDirectory : IDisposable
     /// <summary>Makes one below the system's directory for such things.</summary>
     public static ScratchDirectory Make()
     {
+        if (System.IO.Path.GetTempPath() is var above && !Directory.Exists(above))
+            throw new IOException($"{above} is missing; create it, or name another temporary directory in TMPDIR");
         var made = Directory.CreateTempSubdirectory("holdfast-").FullName;
         return new ScratchDirectory(System.IO.Path.GetDirectoryName(made)!, System.IO.Path.GetFileName(made));
     }
