@@ -83,7 +83,9 @@ internal sealed class BaselineImport
         }
         _removed.Clear();
         _added.Clear();
-        _changes.Add(new BaselineChange(TreePath.Root, true, RowOfTop(top)));
+        var location =
+            snapshot.Own is null && damage is null ? await top.LocateAsync(_reader, snapshot.Paths, cancellation) : "";
+        _changes.Add(new BaselineChange(TreePath.Root, true, RowOfTop(top, location)));
         await FlushAsync();
         return damage ?? _diff.Problems.Select(one => $"{one.Key}: {one.Value}").FirstOrDefault();
     }
@@ -145,12 +147,11 @@ internal sealed class BaselineImport
         return row with { Size = size, Extra = extra };
     }
 
-    private BaselineEntry RowOfTop(SnapshotTop top)
+    private BaselineEntry RowOfTop(SnapshotTop top, string location)
     {
         var row = RowOf(TreePath.Root, top.Node)!;
         if (_snapshot.Own is not null)
             return row;
-        var location = _snapshot.Paths is [var only] && !top.Path.IsRoot ? only : "/";
         // The top of deleted files is that of a job's snapshot, with the names for the numbers in access control lists.
         foreach (var (account, name) in (_snapshot.HasDeletedFiles ? row.Extra?.Names?.Names : null) ?? [])
         {

@@ -136,7 +136,8 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         CancellationToken cancellation
     )
     {
-        if (pair.Entries > 0 && (!Repository.Files.IsRemote || !Repository.IsRecent(Notes.Listed)))
+        var hasData = pair.Entries > 0 || Repository.Index.ListFiles().Count > 0;
+        if (hasData && (!Repository.Files.IsRemote || !Repository.IsRecent(Notes.Listed)))
             await Repository.ListPacksAsync(cancellation);
         // A new snapshot must not rely on packs that only this machine can find.
         if (Repository.Index.ListFiles().Values.Any(blobs => blobs == 0))

@@ -19,6 +19,9 @@ internal sealed class RepositoryLock : IAsyncDisposable
     // The rest is left for clocks that differ, and for the request that follows the check.
     private static readonly TimeSpan Reliable = TimeSpan.FromMinutes(20);
 
+    // A container can have the name of its host, but numbers its processes by itself.
+    private static readonly string? PidNamespace = new FileInfo("/proc/self/ns/pid").LinkTarget;
+
     private readonly Repository _repository;
     private readonly bool _isExclusive;
     private readonly CancellationTokenSource _stop = new();
@@ -26,6 +29,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
     private ObjectId _id;
     private DateTimeOffset _written;
     private volatile bool _isLost;
+    private volatile bool _isRemoved;
 
     private RepositoryLock(Repository repository, bool isExclusive) =>
         (_repository, _isExclusive) = (repository, isExclusive);
@@ -63,13 +67,23 @@ internal sealed class RepositoryLock : IAsyncDisposable
     /// <summary>Refuses to go on if others may have taken the lock for stale, as after this machine was suspended.</summary>
     public void Check()
     {
-        if (_isLost || Now - _written > Reliable)
+        if (_isLost || _isRemoved || Now - _written > Reliable)
             throw new StoreException(
                 _repository.Files.Store,
                 TreePath.Root,
                 StoreFault.Unavailable,
-                "the lock of the repository could not be renewed in time; the next run continues"
+                $"the lock of the repository {(_isRemoved ? "was removed by another program" : "could not be renewed in time")}; the next run continues"
             );
+    }
+
+    /// <summary>The same, and also if the lock was removed. What was written under it may have been pruned then.</summary>
+    public async Task ConfirmAsync(CancellationToken cancellation)
+    {
+        var id = _id;
+        // A renewal replaces the file.
+        if (!await ExistsAsync(id, cancellation) && id == _id)
+            _isRemoved = true;
+        Check();
     }
 
     public async ValueTask DisposeAsync()
@@ -105,6 +119,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
             json.WriteString("hostname", Dns.GetHostName());
             json.WriteString("username", Environment.UserName);
             json.WriteNumber("pid", Environment.ProcessId);
+            json.WriteString("pid_namespace", PidNamespace);
         });
         _id = await _repository.WriteAsync(RepositoryFiles.Locks, text, cancellation);
         _written = now;
@@ -115,6 +130,8 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var (old, written) = (_id, _written);
         try
         {
+            if (!await ExistsAsync(old, CancellationToken.None))
+                _isRemoved = true;
             await WriteAsync(CancellationToken.None);
         }
         catch (StoreException)
@@ -124,6 +141,20 @@ internal sealed class RepositoryLock : IAsyncDisposable
         }
         _isLost |= Now - written > Reliable;
         await TryDeleteAsync(old);
+    }
+
+    private async Task<bool> ExistsAsync(ObjectId id, CancellationToken cancellation)
+    {
+        try
+        {
+            var path = RepositoryFiles.PathOf(RepositoryFiles.Locks, id);
+            await _repository.Files.Objects.ReadObjectAsync(path, 0, new byte[1], cancellation);
+            return true;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound)
+        {
+            return false;
+        }
     }
 
     // A lock that cannot be deleted becomes stale.
@@ -159,7 +190,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
             {
                 return await FindOtherAsync(cancellation);
             }
-            var isDead = holder.Host == Dns.GetHostName() && !IsAlive(holder.Process);
+            var isDead = holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process);
             if (isDead || Now - holder.Time > Stale)
             {
                 if (!isKept)
@@ -183,7 +214,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
                     ),
                     json.Find("exclusive")?.GetBoolean() == true,
                     json.Text("hostname"),
-                    json.Find("pid")?.GetInt32() ?? 0
+                    json.Text("pid_namespace") == PidNamespace ? json.Find("pid")?.GetInt32() ?? 0 : 0
                 )
             );
         }
@@ -193,5 +224,6 @@ internal sealed class RepositoryLock : IAsyncDisposable
         }
     }
 
+    // The process is 0 unless its number means the same here.
     private sealed record Holder(DateTimeOffset Time, bool IsExclusive, string Host, int Process);
 }

@@ -73,7 +73,7 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
             ? Refused(TreePath.Root, $"the repository has no intact key: {string.Join("; ", problems)}")
         : Refused(
             TreePath.Root,
-            $"wrong password: it opens no key of this repository{string.Concat(problems.Select(one => $"; {one}"))}"
+            $"wrong password: it {(password.Length == 0 ? "is empty, and " : "")}opens no key of this repository{string.Concat(problems.Select(one => $"; {one}"))}"
         );
     }
 

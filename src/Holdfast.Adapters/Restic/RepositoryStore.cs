@@ -88,11 +88,15 @@ internal sealed class RepositoryStore
                 inner as IObjectStore
                 ?? throw Refused(settings.Name, $"stores of kind {kind.Name} cannot hold a repository");
             var files = new RepositoryFiles(settings.Name, objects, inner.GetCapability<IRemoteStore>()?.Parallel);
-            var opener = new RepositoryOpener(files, await ReadPasswordAsync(settings, cancellation))
+            var password = await ReadPasswordAsync(settings, cancellation);
+            var opener = new RepositoryOpener(files, password)
             {
                 ReadsWithoutConfig = settings is { Writable: false, Repository.ReadsWithoutConfig: true },
             };
             var found = await opener.ReadAsync(cancellation);
+            // restic makes such repositories on request. Here it would be an accident.
+            if (found is null && password.Length == 0)
+                throw Refused(settings.Name, $"the password in {settings.Repository!.Password} is empty");
             var store = new RepositoryStore(inner, files, opener, found?.Config.Id, settings, time);
             if (found is var (key, config))
                 store._history.Attach(store._open(key, config));
@@ -244,12 +248,9 @@ internal sealed class RepositoryStore
         try
         {
             // As restic reads a file with a password.
-            var password = (await settings.Secrets!.ReadAllAsync(settings.Repository!.Password!, cancellation))
+            return (await settings.Secrets!.ReadAllAsync(settings.Repository!.Password!, cancellation))
                 .TrimStart('\uFEFF')
                 .Trim();
-            return password.Length > 0
-                ? password
-                : throw Refused(settings.Name, $"the password in {settings.Repository.Password} is empty");
         }
         catch (SecretException e)
         {

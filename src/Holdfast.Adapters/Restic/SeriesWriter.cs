@@ -150,6 +150,8 @@ internal sealed class SeriesWriter(
             job?.Directory is not null,
             cancellation
         );
+        await open.Writer.FlushAsync(cancellation);
+        await held.ConfirmAsync(cancellation);
         await WriteIndexAsync(cancellation);
         held.Check();
         if (isNew)

@@ -43,6 +43,48 @@ internal sealed record SnapshotTop(TreePath Path, Node Node)
         return found;
     }
 
+    /// <summary>The directory that it was on its machine; empty if the paths of its snapshot do not tell.</summary>
+    /// <remarks>Paths that were given as relative ones lack the working directory in the tree.</remarks>
+    public async Task<string> LocateAsync(
+        BlobReader reader,
+        IReadOnlyList<string> paths,
+        CancellationToken cancellation
+    )
+    {
+        if (!Path.IsRoot || paths is ["/"])
+            return paths[0];
+        var all = paths.Select(path => path.Split('/', StringSplitOptions.RemoveEmptyEntries)).ToList();
+        for (var depth = 0; all.Count > 0 && all.TrueForAll(names => names.Length >= depth); depth++)
+        {
+            var above = all[0][..depth];
+            if (await all.ToAsyncEnumerable().AllAsync(HasAsync, cancellation))
+                return "/" + string.Join('/', above);
+
+            async ValueTask<bool> HasAsync(string[] names, CancellationToken token) =>
+                names.AsSpan().StartsWith(above) && await MayHaveAsync(reader, names[above.Length..], token);
+        }
+        return "";
+    }
+
+    private async Task<bool> MayHaveAsync(BlobReader reader, string[] names, CancellationToken cancellation)
+    {
+        try
+        {
+            var at = Node;
+            foreach (var name in names.Select(Encoding.UTF8.GetBytes))
+            {
+                var nodes = at?.Subtree is { } tree ? await reader.ReadTreeAsync(tree, cancellation) : [];
+                at = nodes.Find(node => node.Name.AsSpan().SequenceEqual(name));
+            }
+            return at is not null;
+        }
+        // The import of its entries reports that.
+        catch (DamageException)
+        {
+            return true;
+        }
+    }
+
     private static IEnumerable<string> PathsAbove(string path)
     {
         for (path = path.TrimEnd('/'); path.LastIndexOf('/') is > 0 and var end; )

@@ -21,7 +21,7 @@ internal static partial class PastTime
     /// <summary>The same, or the name of a snapshot as it is; null for null.</summary>
     /// <exception cref="CommandException">It is neither.</exception>
     public static string? ParseMoment(string option, string? text, TimeProvider time) =>
-        text is null || DaemonFacade.IsSnapshotName(text) ? text : Parse(option, text, time);
+        text == "latest" ? "last" : text is null || DaemonFacade.IsSnapshotName(text) ? text : Parse(option, text, time);
 
     private static DateTimeOffset? Relative(string text, TimeProvider time)
     {

@@ -114,30 +114,30 @@ internal sealed class PurgeTargets(
             foreach (var copy in await state.Versions.CopiesAsync(store, cancellation))
             {
                 if (
-                    copy is { Source: ['/', ..] paths }
-                    && copy.Destination == store
-                    && Series.HostOf(copy.Pair.Job).Length == 0
-                    && NameIn(copy, wanted) is { } name
-                    && await state
-                        .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(name, true)]), cancellation)
-                        .AnyAsync(cancellation)
+                    copy.Destination != store
+                    || Series.HostOf(copy.Pair.Job).Length > 0
+                    || !SeriesChoice.Covers(copy, wanted)
                 )
-                    found.Add(new PurgeTarget(store, new StorePath(paths, name)));
+                    continue;
+                var inSnapshots = state
+                    .Snapshots.StatesOfAsync(copy.Pair, TreePath.Root, cancellation)
+                    .Select(top => top.Row.Extra?.Names?.Location)
+                    .Distinct()
+                    .Select(location => NameIn(SeriesChoice.FromRoot(location ?? ""), wanted));
+                foreach (var name in await inSnapshots.ToListAsync(cancellation))
+                {
+                    var scope = Scope.Of([new ScopeItem(name, true)]);
+                    if (await state.Snapshots.ReadAllAsync(copy.Pair, scope, cancellation).AnyAsync(cancellation))
+                        found.Add(new PurgeTarget(store, new StorePath(copy.Source, name)));
+                }
             }
         }
         return [.. found.Distinct()];
     }
 
-    // Names in a snapshot of one directory are relative to it; in any other, to the root.
-    private static TreePath? NameIn(RecordedCopy series, TreePath wanted) =>
-        SeriesChoice.TopsOf(series) switch
-        {
-            [var top] when top.IsRoot || wanted.IsBelow(top) => TreePath.Trusted(
-                wanted.Bytes[top.Bytes.Length..].TrimStart((byte)'/').ToArray()
-            ),
-            [var top] when top.IsBelow(wanted) => TreePath.Root,
-            _ => SeriesChoice.Covers(series, wanted) ? wanted : null,
-        };
+    // Names in a snapshot are relative to its top.
+    private static TreePath NameIn(TreePath top, TreePath wanted) =>
+        top.IsRoot || wanted.IsBelow(top) ? wanted.Rebase(top, TreePath.Root) : TreePath.Root;
 
     // Orphans jobs copy a directory to a new path each time that they remove it.
     private async Task<List<PurgeTarget>> FindRemovedAsync(StorePath place, CancellationToken cancellation)

@@ -54,7 +54,7 @@ internal sealed record SavedPlace(
             .Where(path => places.ContainsKey($"{path}"));
         return
         [
-            .. from path in (await FindTopsAsync(tree, request, cancellation)).Concat(inner)
+            .. from path in TopsOf(tree, recorded, request).Concat(inner)
             let one = request with
             {
                 Path = path,
@@ -108,18 +108,17 @@ internal sealed record SavedPlace(
         return ordered;
     }
 
-    // restic saves several paths in one tree that begins at the root, unless they were given as relative ones.
-    private static async Task<TreePath[]> FindTopsAsync(
-        SavedTree tree,
-        RestoreRequest request,
-        CancellationToken cancellation
-    ) =>
-        request.Path.IsRoot
-        && SeriesChoice.TopsOf(tree.Parts[0].Copy) is { Length: > 1 } tops
-        && await tops.ToAsyncEnumerable()
-            .AllAsync(async (top, token) => await tree.FindAsync(top, token) is not null, cancellation)
-            ? Array.FindAll(tops, top => !Array.Exists(tops, top.IsBelow))
+    // Of several paths or a file, restic's tree begins at a directory above them, which it has not saved.
+    private static List<TreePath> TopsOf(SavedTree tree, RecordedNames recorded, RestoreRequest request)
+    {
+        var tops = SeriesChoice
+            .TopsOf(tree.Parts[0].Copy)
+            .Select(top => recorded.PathOf($"/{top.Utf8}") ?? TreePath.Root)
+            .ToList();
+        return request.Path.IsRoot && tops.Count > 0 && !tops.Contains(TreePath.Root)
+            ? tops.FindAll(top => !tops.Exists(top.IsBelow))
             : [request.Path];
+    }
 
     // A source that was named through a link returns to its directory, unless this machine has one of that name.
     private static string DirectoryOf(RecordedNames recorded, string location, IEnumerable<string> all)

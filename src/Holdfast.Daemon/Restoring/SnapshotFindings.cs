@@ -108,12 +108,13 @@ internal static class SnapshotFindings
         var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
         var later = copies
             .Where(copy =>
-                !Series.IsOfJob(copy.Pair.Job)
+                Series.IsOfOtherProgram(copy.Pair.Job)
                 && copy.Latest > part.Copy.Latest
                 && (request.WantsLatest || !(copy.Latest > request.At))
             )
             .ToList();
-        var recorded = isOwn && later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
+        var isOfJob = isOwn || (request.IsOfBackup && Series.IsOfJob(job));
+        var recorded = isOfJob && later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
         if (
             recorded is not null
             && later.Find(copy => SeriesChoice.AreOfOneSource(copy, part.Copy) || Overlaps(copy, recorded)) is { } newer
@@ -122,7 +123,7 @@ internal static class SnapshotFindings
             [
                 new Finding(
                     Note,
-                    Severity.Info,
+                    request.IsOfBackup ? Severity.Warning : Severity.Info,
                     request.Path,
                     $"'{newer.Pair.Job}' has a newer snapshot of this directory",
                     Advice

@@ -71,6 +71,8 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         var (sign, pattern) = text is ['+' or '-', ' ', ..] ? (text[..2], text[2..]) : ("", text);
         if (pattern.Split(':') is ["sh" or "re" or "fm" or "pp" or "pf", _, ..])
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern such as **/cache", "Borg's prefixes are not understood; this is taken as a name"));
+        if (pattern is ['!', _, ..] && !rules[0].IsInclude && !RuleFile.IsOtherRule(text))
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", $"'+ {Shorten.Text(pattern[1..])}' before the rule that excludes it", "an exclamation mark does not negate, as it does for restic and git; this is taken as a name to exclude"));
         if (_sources.Count > 0 && ForSources(pattern, rules[0].IsInclude) is { Count: > 0 } each)
         {
             var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && paths.Exists(pattern, source.Root)).Select(source => $"/{source.Name}{pattern}").ToList();

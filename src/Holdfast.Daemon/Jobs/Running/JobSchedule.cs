@@ -56,7 +56,7 @@ internal static class JobSchedule
         Settle = job.Settle,
         LongestWait = job.CopiesFiles ? job.Every ?? DefaultWait : null,
         Paces = PacesOf(config, job),
-        RemoteStores = [.. job.To.Where(store => config.FindStore(store) is { IsRemote: true })],
+        RemoteStores = [.. job.To.Where(store => config.FindStore(store) is { IsRemote: true, Repository: null })],
         // With cron and without watching, the fixed times are the only ones.
         AtStart = !job.IsReadOnly && (job.Cron is null || config.Watches(job)),
         Destinations = job.CopiesFiles ? JobRequests.DestinationsOf(job) : [],

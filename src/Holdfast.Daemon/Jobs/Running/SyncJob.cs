@@ -59,6 +59,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             await services.Stores.OpenAsync(order.Destination, job, !job.IsReadOnly, cancellation)
         );
         services.Failures.Check(before, source is null ? [destination] : [source, destination]);
+        await ClonedStores.CheckAsync(services, job.To, destination.Facts, cancellation);
         return new SyncStores(shared?.Store ?? source, destination, before);
     }
 

@@ -169,6 +169,9 @@ internal sealed class ChangingFiles(
             : (isOver || (isAnyDue && file.Last + ShortestRest <= now)) && _copied[path].At + distance(_copied[path].Size) <= now;
     }
 
+    /// <summary>Takes all files that may be copied again, for a run after which there is none for a while.</summary>
+    public Scope TakeAllowed(DateTimeOffset now) => Take([.. _waiting.Where(file => NotBefore(file.Key, file.Value, now) <= now).Select(file => file.Key)], now);
+
     /// <summary>Takes all waiting files and deletions.</summary>
     public Scope TakeAll(DateTimeOffset now)
     {

@@ -149,7 +149,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 
     public ActiveRun Begin(Due due, DateTimeOffset now, StartGroup? group, CancellationTokenSource cancel)
     {
-        if ((_owesLast ? _changing?.TakeAll(now) : _changing?.TakeForRun(now)) is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
+        var waiting = _owesLast ? _changing?.TakeAll(now) : _pace is { Burst: 1 } ? _changing?.TakeAllowed(now) : _changing?.TakeForRun(now);
+        if (waiting is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
         _owesLast = false;
         var scope = ScopeOf(due, now);
         var taken = Changes;

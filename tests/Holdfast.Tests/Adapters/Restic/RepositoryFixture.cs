@@ -26,6 +26,8 @@ internal sealed class RepositoryFixture : IDisposable
     // restic has the real clock, and takes older locks for stale.
     public BackupFixture Stage { get; } = new("", DateTimeOffset.UtcNow);
 
+    public string ResticDirectory { get; set; } = "";
+
     public RepositoryKey Key => PasswordFile.Open(File.ReadAllBytes(Files("keys")[0]), Password)!;
 
     public long DataBytes => Files("data").Sum(file => new FileInfo(file).Length);
@@ -79,11 +81,12 @@ internal sealed class RepositoryFixture : IDisposable
         return id;
     }
 
-    public void AddLock(TimeSpan age, string? host = null, int process = 1)
+    public void AddLock(TimeSpan age, string? host = null, int process = 1, bool isOfRestic = false)
     {
         var time = (Stage.Time.GetUtcNow() - age).UtcDateTime;
+        var own = isOfRestic ? "" : $",\"pid_namespace\":\"{new FileInfo("/proc/self/ns/pid").LinkTarget}\"";
         var text =
-            $$"""{"time":"{{time:o}}","exclusive":true,"hostname":"{{host ?? Dns.GetHostName()}}","pid":{{process}}}""";
+            $$"""{"time":"{{time:o}}","exclusive":true,"hostname":"{{host ?? Dns.GetHostName()}}","pid":{{process}}{{own}}}""";
         Add("locks", Key.Seal(Encoding.UTF8.GetBytes(text)));
     }
 
@@ -108,9 +111,10 @@ internal sealed class RepositoryFixture : IDisposable
     private async Task<string> RunResticAsync(string program, string[] arguments)
     {
         var cancellation = TestContext.Current.CancellationToken;
-        string[] common = ["--repo", Place("one"), "--password-file", Place("password"), "--no-cache"];
-        var start = new ProcessStartInfo(program, [.. common, .. arguments])
+        string[] password = arguments.Contains("--insecure-no-password") ? [] : ["--password-file", Place("password")];
+        var start = new ProcessStartInfo(program, ["--repo", Place("one"), "--no-cache", .. password, .. arguments])
         {
+            WorkingDirectory = Place(ResticDirectory),
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

@@ -168,6 +168,57 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Equal(["in/g=of two"], Stage.Tree("two"));
     }
 
+    [Theory]
+    [InlineData("data", ".")]
+    [InlineData("data", "etc/hosts")]
+    [InlineData("", "data/etc two")]
+    public async Task Relative_paths_that_restic_saved_return_to_their_places(string directory, string paths)
+    {
+        Stage.Write("data/etc/hosts", "of data");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        _repository.ResticDirectory = directory;
+        await _repository.ResticAsync(["backup", .. paths.Split(' ')]);
+        Directory.Delete(Stage.Place("data/etc"), recursive: true);
+
+        await WithBackupAsync("restore", "--in-place");
+
+        Assert.Equal(["etc/hosts=of data"], Stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task A_purge_reaches_what_restic_saved_by_relative_paths()
+    {
+        Stage.Write("data/secret", "old");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "data", "two");
+        Stage.Write("data/secret", "a later one");
+        await RunAsync("backup");
+
+        var plans = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", "data:secret", "--json"));
+        foreach (var run in plans.Where(row => row.GetProperty("type").GetString() == "run"))
+            await _repository.RunAsync("approve", $"{run.GetProperty("id")}");
+
+        Assert.DoesNotContain("/secret", await _repository.ResticAsync("find", "secret"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restore_without_configuration_names_a_newer_snapshot_of_restic()
+    {
+        Stage.Write("data/f", "old");
+        await RunAsync("backup");
+        var later = FormattableString.Invariant($"{Stage.Time.GetUtcNow().ToLocalTime():yyyy-MM-dd HH:mm:ss}");
+        await _repository.ResticAsync("backup", "--time", later, Stage.Place("data"));
+
+        var told = await Stage.RunAsync(
+            ExitCode.Failed,
+            ["restore", "--backup", "./one", "--password-file", "password", "--to", "./back"]
+        );
+
+        Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+    }
+
     private async Task RunAsync(params string[] jobs)
     {
         foreach (var job in jobs)

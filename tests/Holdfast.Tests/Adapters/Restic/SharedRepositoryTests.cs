@@ -374,6 +374,70 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.Equal(["file=first"], await _repository.RestoreAsync());
     }
 
+    [Fact]
+    public async Task A_fresh_lock_stays_if_its_process_may_be_in_a_container()
+    {
+        _repository.Configure("retries: 1");
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        _repository.AddLock(TimeSpan.FromMinutes(1), process: int.MaxValue, isOfRestic: true);
+
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("run", "backup")).Code);
+
+        Assert.Single(_repository.Files("locks"));
+    }
+
+    [Fact]
+    public async Task A_run_whose_lock_was_removed_writes_no_snapshot()
+    {
+        Stage.Write("remove", $"rm -f {Stage.Place("one/locks")}/*; echo removed");
+        Stage.Write(
+            "holdfast.yaml",
+            $$"""
+            stores:
+              data: { kind: command, command: [/bin/sh, "{{Stage.Place("remove")}}"], file: out }
+              one: { kind: local, path: one, format: restic, password: "file:password" }
+            jobs:
+              backup: { kind: backup, from: data, to: one, retries: 1 }
+            """
+        );
+
+        var (code, told) = await Stage.TryAsync("run");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("was removed by another program", told, StringComparison.Ordinal);
+        Assert.Empty(await _repository.ListByResticAsync());
+    }
+
+    [Fact]
+    public async Task A_first_run_does_not_rely_on_a_pack_that_is_cut_short()
+    {
+        _repository.WriteNoise("file", 300_000);
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data"));
+        var pack = _repository.Files("data")[0];
+        var start = File.ReadAllBytes(pack)[..1000];
+        File.Delete(pack);
+        File.WriteAllBytes(pack, start);
+
+        await _repository.RunAsync("run");
+
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync("--at", "latest"));
+    }
+
+    [Fact]
+    public async Task A_repository_without_a_password_is_read_but_never_made()
+    {
+        Stage.Write("data/file", "first");
+        File.WriteAllText(Stage.Place("password"), "");
+        Assert.Contains("is empty", (await Stage.TryAsync("run")).Told, StringComparison.Ordinal);
+        await _repository.CurrentResticAsync("init", "--insecure-no-password");
+
+        await _repository.RunAsync("run");
+
+        Assert.Equal(["file=first"], await _repository.RestoreAsync());
+    }
+
     [Theory]
     [InlineData(31, "pruner", 1)]
     [InlineData(1, null, int.MaxValue)]

@@ -57,6 +57,7 @@ public sealed class PatternPathsTests
     [InlineData("/", "/srv/data/media", false, null)]
     [InlineData("/srv/a", "/media", false, "it leaves out /a/media and /data/media")]
     [InlineData("/srv/a", "sh:**/media", true, "Borg's prefixes")]
+    [InlineData("/srv/a", "!media", true, "does not negate")]
     public void An_exclusion_does_not_hit_or_miss_a_further_source_unnoticed(string first, string pattern, bool isSaved, string? warning)
     {
         var result = Reading.Load($$"""

@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Jobs.Scheduling;
+using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Tests.Daemon.Jobs.Scheduling;
 
@@ -35,5 +36,36 @@ public sealed class RunPaceTests
         }
 
         Assert.Equal(expected, string.Join(' ', starts));
+    }
+
+    [Fact]
+    public void A_file_that_is_never_quiet_is_in_each_run_to_a_repository()
+    {
+        using var stage = new SchedulerFixture(
+            new ScheduledJob
+            {
+                Name = "a",
+                Watches = ["lab"],
+                Settle = TimeSpan.Zero,
+                LongestWait = TimeSpan.FromMinutes(1),
+                Destinations = ["bucket"],
+                Paces = new Dictionary<string, RunPace> { ["bucket"] = new(TimeSpan.FromMinutes(1), Burst: 1) },
+            }
+        );
+        stage.Begin().Succeed("a");
+        var withDatabase = new List<bool>();
+
+        for (var second = 1; second <= 250; second++)
+        {
+            stage.Advance(1);
+            stage.Change("lab", "database", new FileActivity(5_000_000, IsOpen: true));
+            stage.Change("lab", $"new-{second}");
+            if (!stage.Running.Any())
+                continue;
+            withDatabase.Add(stage.Of("a").Start.Scope.Items!.Any(item => $"{item.Path}" == "database"));
+            stage.Succeed("a");
+        }
+
+        Assert.Equal([true, true, true, true], withDatabase);
     }
 }
