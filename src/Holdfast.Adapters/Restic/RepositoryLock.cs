@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -20,7 +21,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
     private static readonly TimeSpan Reliable = TimeSpan.FromMinutes(20);
 
     // A container can have the name of its host, but numbers its processes by itself.
-    private static readonly string? PidNamespace = new FileInfo("/proc/self/ns/pid").LinkTarget;
+    private static readonly string? PidNamespace = ReadPidNamespace();
 
     private readonly Repository _repository;
     private readonly bool _isExclusive;
@@ -94,6 +95,13 @@ internal sealed class RepositoryLock : IAsyncDisposable
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _repository.Note(Notes.LeftLock, await TryDeleteAsync(_id) ? 0 : _repository.Now);
         _stop.Dispose();
+    }
+
+    private static string? ReadPidNamespace()
+    {
+        var target = new byte[64];
+        var length = LinuxSystemCalls.Instance.ReadLinkAt(At.WorkingDirectory, "/proc/self/ns/pid"u8, target);
+        return length > 0 ? Encoding.ASCII.GetString(target, 0, (int)length) : null;
     }
 
     private static bool IsAlive(int process)

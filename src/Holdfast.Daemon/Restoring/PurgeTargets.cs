@@ -45,7 +45,8 @@ internal sealed class PurgeTargets(
                 )
             ),
         ]);
-        found.AddRange(await FindForeignAsync(SavedNames.InStore(path), cancellation));
+        foreach (var (store, name) in await ForeignNames.FindAsync(config, state, path, cancellation))
+            found.Add(new PurgeTarget(store, name));
         foreach (var place in names.PlacesOf(path).Union([SavedNames.InStore(path)]).Where(one => !one.Path.IsRoot))
             found.AddRange(await FindRemovedAsync(place, cancellation));
         for (var i = 0; i < found.Count; i++)
@@ -101,43 +102,6 @@ internal sealed class PurgeTargets(
         }
         return [.. found.Except(targets)];
     }
-
-    // Other programs make snapshots of directories above and below a source, and of several at once.
-    private async Task<List<PurgeTarget>> FindForeignAsync(StorePath place, CancellationToken cancellation)
-    {
-        var found = new List<PurgeTarget>();
-        if (config.FindStore(place.Store)?.Path is not { } directory)
-            return found;
-        var wanted = SourceList.Join(SeriesChoice.FromRoot(directory), place.Path);
-        foreach (var store in config.Stores.Where(one => one.Repository is not null).Select(one => one.Name))
-        {
-            foreach (var copy in await state.Versions.CopiesAsync(store, cancellation))
-            {
-                if (
-                    copy.Destination != store
-                    || Series.HostOf(copy.Pair.Job).Length > 0
-                    || !SeriesChoice.Covers(copy, wanted)
-                )
-                    continue;
-                var inSnapshots = state
-                    .Snapshots.StatesOfAsync(copy.Pair, TreePath.Root, cancellation)
-                    .Select(top => top.Row.Extra?.Names?.Location)
-                    .Distinct()
-                    .Select(location => NameIn(SeriesChoice.FromRoot(location ?? ""), wanted));
-                foreach (var name in await inSnapshots.ToListAsync(cancellation))
-                {
-                    var scope = Scope.Of([new ScopeItem(name, true)]);
-                    if (await state.Snapshots.ReadAllAsync(copy.Pair, scope, cancellation).AnyAsync(cancellation))
-                        found.Add(new PurgeTarget(store, new StorePath(copy.Source, name)));
-                }
-            }
-        }
-        return [.. found.Distinct()];
-    }
-
-    // Names in a snapshot are relative to its top.
-    private static TreePath NameIn(TreePath top, TreePath wanted) =>
-        top.IsRoot || wanted.IsBelow(top) ? wanted.Rebase(top, TreePath.Root) : TreePath.Root;
 
     // Orphans jobs copy a directory to a new path each time that they remove it.
     private async Task<List<PurgeTarget>> FindRemovedAsync(StorePath place, CancellationToken cancellation)

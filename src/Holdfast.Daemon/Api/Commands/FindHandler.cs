@@ -16,7 +16,14 @@ internal static class FindHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var (config, text, isFound) = (call.Services.Config, call.Needed("words"), false);
-        foreach (var where in call.HasPath ? [call.Path()] : Everywhere(config))
+        var foreign = ForeignNames
+            .ListSeriesAsync(config, call.Services.State)
+            .Select(series => new StorePath(series.Source, default));
+        foreach (
+            var where in call.HasPath
+                ? [call.Path()]
+                : Everywhere(config).Union(await foreign.ToListAsync(cancellation))
+        )
         {
             await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
             var state = catalogs?.State ?? call.Services.State;
@@ -68,7 +75,7 @@ internal static class FindHandler
 
     /// <summary>Also searches what a repository has of the source outside the snapshots of its jobs.</summary>
     public static FileQuery WithSeries(FileQuery query, IEnumerable<RecordedCopy> copies) =>
-        query.Jobs.Count == 0
+        query is { Jobs.Count: 0, Store: not ['/', ..] }
             ? query
             : query with
             {

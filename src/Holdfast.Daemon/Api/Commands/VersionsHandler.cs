@@ -19,6 +19,9 @@ internal static class VersionsHandler
             // The file itself is listed once.
             rows.AddRange((await ListAsync(call, name, cancellation)).Where(row => name == where || row.Store != name.Store));
         }
+        var foreign = await ForeignNames.FindAsync(call.Services.Config, call.Services.State, where, cancellation);
+        foreach (var name in foreign.Select(one => one.Name).Distinct())
+            rows.AddRange(await new CopyTable(name.Path).SavedAsync(call.Services.State, name, null, cancellation).ToListAsync(cancellation));
         foreach (var row in rows) await call.RowAsync(row, RowJson.Default.CopyRow, cancellation);
         if (rows.Count > 0) return ExitCode.Done;
         where = SavedNames.InStore(where);

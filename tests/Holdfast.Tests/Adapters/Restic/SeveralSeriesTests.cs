@@ -187,6 +187,32 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_only_restic_saved_with_other_paths_is_found()
+    {
+        Stage.Write("data/thesis", "old");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"));
+        File.Move(Stage.Place("data/thesis"), Stage.Place("data/other"));
+        await RunAsync("backup");
+
+        var version = Assert.Single(
+            BackupFixture.Rows(await _repository.RunAsync("versions", "data:thesis", "--json"))
+        );
+
+        Assert.Contains("data/thesis", await _repository.RunAsync("find", "thesis"), StringComparison.Ordinal);
+        await _repository.RunAsync([
+            "restore",
+            $"one:{version.GetProperty("path")}",
+            "--at",
+            $"{version.GetProperty("run")}",
+            "--to",
+            "./back",
+        ]);
+        Assert.Equal(["thesis=old"], Stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task A_purge_reaches_what_restic_saved_by_relative_paths()
     {
         Stage.Write("data/secret", "old");
