@@ -196,19 +196,10 @@ public sealed class SeveralSeriesTests : IDisposable
         File.Move(Stage.Place("data/thesis"), Stage.Place("data/other"));
         await RunAsync("backup");
 
-        var version = Assert.Single(
-            BackupFixture.Rows(await _repository.RunAsync("versions", "data:thesis", "--json"))
-        );
+        var command = (await _repository.RunAsync("versions", "data:thesis")).Split("holdfast ")[1].Split(" --to ")[0];
+        await _repository.RunAsync([.. command.Split(' '), "--to", "./back"]);
 
         Assert.Contains("data/thesis", await _repository.RunAsync("find", "thesis"), StringComparison.Ordinal);
-        await _repository.RunAsync([
-            "restore",
-            $"one:{version.GetProperty("path")}",
-            "--at",
-            $"{version.GetProperty("run")}",
-            "--to",
-            "./back",
-        ]);
         Assert.Equal(["thesis=old"], Stage.Tree("back"));
     }
 
