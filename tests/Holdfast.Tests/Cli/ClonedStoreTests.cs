@@ -1,5 +1,4 @@
 using Holdfast.Contracts;
-using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Adapters.Restic;
 
 namespace Holdfast.Tests.Cli;
