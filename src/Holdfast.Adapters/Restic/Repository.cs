@@ -20,6 +20,9 @@ internal sealed class Repository(
     private volatile bool _isFresh;
     private bool _hasSearched;
 
+    /// <summary>The name of this machine in snapshots.</summary>
+    public string? Host { get; init; }
+
     public RepositoryFiles Files => files;
 
     public RepositoryKey Key => key;

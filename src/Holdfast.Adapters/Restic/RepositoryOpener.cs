@@ -73,9 +73,16 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
             ? Refused(TreePath.Root, $"the repository has no intact key: {string.Join("; ", problems)}")
         : Refused(
             TreePath.Root,
-            $"wrong password: it {(password.Length == 0 ? "is empty, and " : "")}opens no key of this repository{string.Concat(problems.Select(one => $"; {one}"))}"
+            $"wrong password: it opens no key of this repository{(FlawOf(password) is { } flaw ? $", and {flaw}" : "")}{string.Concat(problems.Select(one => $"; {one}"))}"
         );
     }
+
+    /// <summary>Why no new repository gets a password; null if it may. Bytes that are no text were replaced in it.</summary>
+    public static string? FlawOf(string password) =>
+        password.Length == 0 ? "is empty"
+        : password.Contains('\uFFFD', StringComparison.Ordinal)
+            ? "is not UTF-8: use one of text, which 'restic key add' gives to an existing repository"
+        : null;
 
     /// <summary>Creates a repository in an empty store, unless another process just has.</summary>
     /// <exception cref="StoreException">The store is not empty.</exception>

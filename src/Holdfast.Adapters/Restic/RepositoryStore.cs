@@ -52,7 +52,8 @@ internal sealed class RepositoryStore
             time
         );
         _id = id ?? ObjectId.From(RandomNumberGenerator.GetBytes(ObjectId.Size));
-        _open = (key, config) => new Repository(files, key, config, _options.OpenIndex!(config.Id), time);
+        _open = (key, config) =>
+            new Repository(files, key, config, _options.OpenIndex!(config.Id), time) { Host = _options.HostName };
         Facts = inner.Facts with
         {
             Uuid = id is null && !_isWritable ? inner.Facts.Uuid : Series.StorePrefix + $"{_id}"[..32],
@@ -94,9 +95,8 @@ internal sealed class RepositoryStore
                 ReadsWithoutConfig = settings is { Writable: false, Repository.ReadsWithoutConfig: true },
             };
             var found = await opener.ReadAsync(cancellation);
-            // restic makes such repositories on request. Here it would be an accident.
-            if (found is null && password.Length == 0)
-                throw Refused(settings.Name, $"the password in {settings.Repository!.Password} is empty");
+            if (found is null && RepositoryOpener.FlawOf(password) is { } flaw)
+                throw Refused(settings.Name, $"the password in {settings.Repository!.Password} {flaw}");
             var store = new RepositoryStore(inner, files, opener, found?.Config.Id, settings, time);
             if (found is var (key, config))
                 store._history.Attach(store._open(key, config));

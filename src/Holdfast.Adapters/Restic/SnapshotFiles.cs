@@ -35,6 +35,12 @@ internal sealed class SnapshotFiles(Repository repository)
         );
         if (gone.Overlaps(cached))
         {
+            // Such a snapshot gets another id when it is tagged. What this machine deletes is no longer cached.
+            var known = gone.Select(id => (id, Text: repository.Index.Get(CachedKind.Snapshot, id.Bytes)))
+                .Where(one => one.Text is not null)
+                .Select(one => SnapshotFile.Read(one.id, one.Text));
+            if (PathsOfDeleted(known).Except(PathsOfDeleted(All)).Any())
+                repository.Note(Notes.LostSnapshots, repository.Now);
             repository.Index.Clear(CachedKind.Snapshot, key => !gone.Contains(ObjectId.From(key)));
             repository.Note(Notes.HasGarbage, 1);
         }
@@ -108,6 +114,9 @@ internal sealed class SnapshotFiles(Repository repository)
         }
         repository.Note(Notes.HasDamagedSnapshots, 0);
     }
+
+    private IEnumerable<string> PathsOfDeleted(IEnumerable<SnapshotFile> snapshots) =>
+        snapshots.Where(one => one.HasDeletedFiles && one.Host == repository.Host).Select(one => one.Paths[0]);
 
     // Null if it is gone or damaged.
     private async Task<SnapshotFile?> TryReadAsync(ObjectId id, RepositoryFile? file, CancellationToken cancellation)

@@ -44,7 +44,7 @@ internal static class JobFields
     /// <summary>Fields of <c>keep</c>.</summary>
     public static FieldTable Keep { get; } = new(
     [
-        OfKeep.Value("last", Number, "Number of older versions to keep of each file, besides the current one.", (keep, last) => keep with { Last = last }) with { DefaultInWords = "not applied" },
+        OfKeep.Value("last", Number, "Number of older versions to keep of each file, besides the current one. In a restic repository, of older snapshots.", (keep, last) => keep with { Last = last }) with { DefaultInWords = "not applied" },
         OfKeep.Value("days", Number, "Keep every version that was replaced within this many days.", (keep, days) => keep with { For = TimeSpan.FromDays(days) }) with { DefaultInWords = "30, without any other rule" },
         OfKeep.Value("hourly", Number, "Keep the last version of each hour, for this many hours.", (keep, hours) => keep with { Hourly = hours }) with { DefaultInWords = "not applied" },
         OfKeep.Value("daily", Number, "Keep the last version of each day, for this many days.", (keep, days) => keep with { Daily = days }) with { DefaultInWords = "not applied" },

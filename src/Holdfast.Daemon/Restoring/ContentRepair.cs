@@ -94,6 +94,13 @@ internal sealed class ContentRepair(
         return finding;
     }
 
+    /// <summary>Removes the damaged packs of a repository after repairs. A prune by restic might keep them instead.</summary>
+    public async Task PruneAsync(CancellationToken cancellation)
+    {
+        if (_repairs > 0 && (await WritableAsync(cancellation)).GetCapability<IRepository>() is { } repository)
+            await repository.PruneAsync(pair, isFull: false, cancellation);
+    }
+
     /// <summary>Writes the whole catalog again if it is damaged, or repairs have changed what it records.</summary>
     /// <param name="damage">What is wrong with the catalog; null for nothing.</param>
     /// <param name="cancellation">Cancels the call.</param>

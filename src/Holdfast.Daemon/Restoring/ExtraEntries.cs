@@ -24,13 +24,13 @@ internal sealed class ExtraEntries(
 )
 {
     // A snapshot that is not exact can lack files that were there. They are older than it is.
-    // One that is reconstructed does not tell what its job left out. A file with rules may have excluded itself.
+    // One that is reconstructed does not tell what its job left out.
     private readonly long _olderStay = tree
         .Parts.Select(part => part.Found?.Snapshot)
         .Where(snapshot =>
             snapshot is { IsComplete: false } or { IsChanging: true } or { IsDoubtful: true }
             || (snapshot is { IsReconstructed: true } && request.Selections.Count == 0)
-            || (snapshot is not null && selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null)))
+            || (snapshot is not null && HasUnknownRules(tree, selections))
         )
         .Select(snapshot => (snapshot!.Time - DateTimeOffset.UnixEpoch).Ticks * 100)
         .DefaultIfEmpty(long.MinValue)
@@ -53,7 +53,7 @@ internal sealed class ExtraEntries(
     // Such a snapshot lacks only what was moved while it was made.
     private bool IsOnlyChanging { get; } =
         tree.Parts.All(part => part.Found?.Snapshot is { IsComplete: true, IsDoubtful: false, IsReconstructed: false })
-        && !selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null));
+        && !HasUnknownRules(tree, selections);
 
     /// <summary>Databases that the snapshot lacks, and that a program has open. It would go on writing in the trash.</summary>
     public HashSet<TreePath> InUse { get; } = [];
@@ -203,6 +203,11 @@ internal sealed class ExtraEntries(
                 "--exact moves such files to the trash"
             );
     }
+
+    // A file with rules may have excluded itself. restic records no rules that it has read from files.
+    private static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
+        selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null))
+        || tree.Parts.Any(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
 
     private bool IsMovedIn(Entry there) => _movedIn is { } directory && there.Path.IsBelow(directory);
 

@@ -98,6 +98,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         var results = new Dictionary<Finding, Finding>();
         foreach (var damage in lost)
             results[damage.Finding] = await repair.RepairAsync(damage, damage.Finding, cancellation) ?? damage.Finding;
+        await repair.PruneAsync(cancellation);
         var byRepair = files
             .Select(one => results.GetValueOrDefault(one, one))
             .ToLookup(one => one.Code == CheckFindings.Repaired);

@@ -148,6 +148,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             throw new RestoreException(
                 $"{request.Store}:{request.Path}: only a file can be restored beside the current one"
             );
+        await CheckApartAsync(past, from, to, cancellation);
         var top = past.Outside(request.Path);
         foreach (var name in request.Chosen ?? [top])
         {
@@ -274,6 +275,25 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     file.Row.Links > 1
                     && (!from.Facts.Fidelity.HardLinks || await from.StatAsync(path, token) is { Links: 1 })
                 )
+            );
+    }
+
+    // The disk with the backup may be mounted where a directory of the source was.
+    private static async Task CheckApartAsync(RestoredView past, IStore from, IStore to, CancellationToken cancellation)
+    {
+        if (
+            from.Facts.Kind == "local"
+            && to.GetCapability<IAccountStore>() is { } machine
+            && (machine.Resolve(from.Facts.Location), machine.Resolve(to.Facts.Location)) is ({ } backup, { } place)
+            && OverlapValidator.Below(backup, place) is { } inside
+            && await past.ListAsync(
+                    new ListRequest(Scope.Of([new ScopeItem(inside, true)]), FilterSet.Empty),
+                    cancellation
+                )
+                .AnyAsync(entry => entry.Path.IsBelow(inside), cancellation)
+        )
+            throw new RestoreException(
+                $"files would be restored into the backup itself, at {backup}; mount it elsewhere, or choose another directory"
             );
     }
 

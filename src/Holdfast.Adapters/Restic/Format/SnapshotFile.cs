@@ -54,6 +54,8 @@ internal sealed record SnapshotFile
     // restic drops unknown fields when it tags or copies a snapshot. It keeps this list, and never applies it.
     private const string OwnMark = "holdfast:";
 
+    private const string DeletedSuffix = "/.";
+
     /// <summary>The name of the file, once it is written.</summary>
     public ObjectId Id { get; init; }
 
@@ -80,8 +82,11 @@ internal sealed record SnapshotFile
         Own is null && Paths.Count == 1 && Tags.Contains(OwnTag) && Tags.Contains(Series.Deleted);
 
     // 'restic forget' groups snapshots by the text of their paths, and keeps the last of each group.
-    // With a final slash, that of an archive is not displaced by backups of the same directory.
-    private string PathSuffix => Own is { Kind: "archive" } ? "/" : "";
+    // With such an ending, those of archived and deleted files are not displaced by backups of the same directory.
+    private string PathSuffix =>
+        Own is { Kind: "archive" } ? "/"
+        : HasDeletedFiles ? DeletedSuffix
+        : "";
 
     /// <summary>The number of its files; 0 if it does not say.</summary>
     public long CountFiles() => FindTotal("total_files_processed") ?? 0;
@@ -155,6 +160,13 @@ internal sealed record SnapshotFile
                         ),
                     Others = json.GetRawText(),
                 };
+                // Unlike its tags, the ending outlasts 'restic tag --set'.
+                if (read is { Own: null, Paths: [var only] } && only.EndsWith(DeletedSuffix, StringComparison.Ordinal))
+                    return read with
+                    {
+                        Paths = [only[..^DeletedSuffix.Length]],
+                        Tags = [.. read.Tags.Union([OwnTag, Series.Deleted])],
+                    };
                 return read is { PathSuffix: "/", Paths: [[_, .., '/'] path] }
                     ? read with
                     {

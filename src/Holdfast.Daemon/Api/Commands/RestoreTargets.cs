@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
@@ -51,10 +52,10 @@ internal static class RestoreTargets
         if (
             request.IsOfBackup
             && call.Services.Config.FindStore(request.Store!) is { IsLocal: true, Path: { } backup }
-            && call.Services.Paths.Resolve(backup).Path == call.Services.Paths.Resolve(place).Path
+            && HasCopiesOf(call, backup, place)
         )
             throw new UsageException(
-                $"restore: {place} is the backup itself, whose later snapshots would be damaged; choose another directory"
+                $"restore: {place} is a part of the backup itself, whose later snapshots would be damaged; choose another directory"
             );
         return await ToDirectoryAsync(call, request, request.Store!, place, cancellation);
     }
@@ -144,6 +145,19 @@ internal static class RestoreTargets
         Directory.EnumerateFileSystemEntries(place).All(entry => Path.GetFileName(entry) == "lost+found")
         && PermissionReader.Read(place, most: 1, levels: 0)[0].Permissions is { Mode: Modes.O755 } access
         && access.Owner == Ownership.CurrentUser;
+
+    // A new directory in the backup replaces nothing.
+    private static bool HasCopiesOf(CommandCall call, string backup, string place)
+    {
+        var (top, target) = (call.Services.Paths.Resolve(backup).Path, call.Services.Paths.Resolve(place).Path);
+        return top == target
+            || (
+                OverlapValidator.Below(target, top) is not null
+                && Directory.Exists(place)
+                && Directory.EnumerateFileSystemEntries(place).Any()
+                && FindMark(call, place) is null
+            );
+    }
 
     // What an interrupted restore has left. A job may have begun to use the directory since.
     private static string? FindMark(CommandCall call, string place)

@@ -426,6 +426,71 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_password_that_is_no_text_makes_no_repository()
+    {
+        File.WriteAllBytes(Stage.Place("password"), [(byte)'k', 0x81, 0x92]);
+
+        Assert.Contains("is not UTF-8", (await Stage.TryAsync("run")).Told, StringComparison.Ordinal);
+
+        Assert.False(File.Exists(Stage.Place("one/config")));
+    }
+
+    [Fact]
+    public async Task A_run_warns_if_the_snapshot_of_deleted_files_is_gone()
+    {
+        await KeepDeletedLetterAsync();
+        Assert.DoesNotContain("lost-snapshots", await _repository.RunAsync("run"), StringComparison.Ordinal);
+        var kept = (await _repository.ListByResticAsync()).Single(one =>
+            one.GetProperty("tags").EnumerateArray().Any(tag => tag.GetString() == "deleted")
+        );
+
+        await _repository.ResticAsync("forget", kept.GetProperty("id").GetString()!);
+
+        Assert.Contains("lost-snapshots", await _repository.RunAsync("run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Deleted_files_outlast_the_rules_and_tags_of_restic()
+    {
+        await KeepDeletedLetterAsync();
+
+        await _repository.CurrentResticAsync("forget", "--keep-last", "1", "--prune");
+        await _repository.CurrentResticAsync("tag", "--set", "server");
+        _repository.LoseState();
+
+        Assert.Equal(["diary=3", "letter=deleted later"], await _repository.RestoreAsync());
+    }
+
+    [Fact]
+    public async Task A_repair_leaves_no_damaged_copy_for_restic_to_choose()
+    {
+        _repository.WriteNoise("file", 200_000);
+        _repository.WriteNoise("other", 200_000);
+        await _repository.RunAsync("run");
+        RepositoryFixture.Damage(_repository.Files("data")[0]);
+
+        Assert.Contains("repaired", (await Stage.TryAsync("verify", "--read")).Told, StringComparison.Ordinal);
+
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task An_exact_restore_leaves_what_restic_excluded_by_a_file()
+    {
+        Stage.Write("data/doc", "saved");
+        Stage.Write("data/videos/film", "excluded");
+        Stage.Write("rules", "videos");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--exclude-file", "rules", Stage.Place("data"));
+        Stage.Write("data/planted", "later");
+        Stage.Time.Advance(TimeSpan.FromHours(1));
+
+        await _repository.RunAsync("restore", "data:.", "--exact");
+
+        Assert.Equal(["doc=saved", "videos/film=excluded"], Stage.Tree("data"));
+    }
+
+    [Fact]
     public async Task A_repository_without_a_password_is_read_but_never_made()
     {
         Stage.Write("data/file", "first");
@@ -452,5 +517,17 @@ public sealed class SharedRepositoryTests : IDisposable
 
         Assert.Empty(_repository.Files("locks"));
         Assert.Equal(["file=second"], await _repository.RestoreAsync());
+    }
+
+    private async Task KeepDeletedLetterAsync()
+    {
+        Stage.Write("data/letter", "deleted later");
+        await Stage.DayAsync();
+        File.Delete(Stage.Place("data/letter"));
+        for (var day = 0; day < 4; day++)
+        {
+            Stage.Write("data/diary", $"{day}");
+            await Stage.DayAsync();
+        }
     }
 }

@@ -91,7 +91,7 @@ public sealed class S3LatencyTests
     [Theory]
     [InlineData(1, null, 32)]
     [InlineData(50, null, 100)]
-    [InlineData(400, null, 128)]
+    [InlineData(400, null, 256)]
     [InlineData(400, 16, 16)]
     public async Task Parallelism_follows_the_latency_unless_it_is_configured(int latency, int? set, int expected)
     {
