@@ -203,6 +203,15 @@ public static class ConfigInit
         return others.Contains(name) ? $"{name}-copy" : name;
     }
 
+    /// <summary>A name for a source of a list, which keeps the letters of its directory. Restores give it that name.</summary>
+    public static string SourceNameOf(string folder)
+    {
+        var letters = Path.GetFileName(folder.TrimEnd('/'))
+            .Select(c => char.IsLetter(c) || char.IsAsciiDigit(c) || c == '_' || char.GetUnicodeCategory(c) is UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark ? c : '-');
+        var name = string.Concat(string.Concat(letters).Trim('-', '_').Take(MaxName));
+        return new NameShape("store").IsName(name) ? name : NameOf(folder);
+    }
+
     private static void Store(StringBuilder text, string name, IReadOnlyList<KeyValuePair<string, string>> fields)
     {
         text.Append("  ").Append(YamlText.Scalar(name)).Append(":\n");

@@ -112,7 +112,7 @@ internal sealed class NamesShape(FieldTable fields, string what) : SectionsShape
     {
         json.WriteString("type", "object");
         json.WriteStartObject("propertyNames");
-        json.WriteString("pattern", $"^{NameShape.Pattern}$");
+        json.WriteString("pattern", new NameShape(What).SchemaPattern);
         json.WriteEndObject();
         json.WriteStartObject("additionalProperties");
         ConfigSchema.WriteSection(json, Fields);

@@ -15,7 +15,7 @@ internal sealed class SourcesShape : ScalarShape<string>
     public override object? Parse(string text, ParseContext context)
     {
         var names = SourceList.StoresOf(text);
-        return !names.All(NameShape.IsName) || names.Distinct().Count() < names.Count ? null
+        return !names.All(Name.IsName) || names.Distinct().Count() < names.Count ? null
             : SourceList.Is(text) ? SourceList.NameOf(names)
             : text;
     }

@@ -10,11 +10,19 @@ internal sealed partial class NameShape(string what) : ScalarShape<string>
     /// <summary>What a name looks like.</summary>
     public const string Pattern = "[A-Za-z0-9][A-Za-z0-9_-]{0,63}";
 
+    /// <summary>That of a store can be in any script, because a backup has a directory of that name for each source.</summary>
+    public const string StorePattern = @"[\p{L}0-9][\p{L}\p{M}0-9_-]{0,63}";
+
+    private bool IsOfStore => what == "store";
+
+    /// <summary>The pattern of this kind of name in a JSON schema.</summary>
+    public string SchemaPattern => $"^{(IsOfStore ? StorePattern : Pattern)}$";
+
     /// <inheritdoc/>
     public override string Expected => $"the name of a {what} (letters, digits, - and _, at most 64)";
 
     /// <summary>Whether a text can be a name.</summary>
-    public static bool IsName(string text) => NamePattern().IsMatch(text);
+    public bool IsName(string text) => (IsOfStore ? StoreName() : NamePattern()).IsMatch(text);
 
     /// <inheritdoc/>
     public override object? Parse(string text, ParseContext context) => IsName(text) ? text : null;
@@ -23,8 +31,11 @@ internal sealed partial class NameShape(string what) : ScalarShape<string>
     public override void WriteSchema(Utf8JsonWriter json)
     {
         json.WriteString("type", "string");
-        json.WriteString("pattern", $"^{Pattern}$");
+        json.WriteString("pattern", SchemaPattern);
     }
+
+    [GeneratedRegex($"^{StorePattern}\\z")]
+    private static partial Regex StoreName();
 
     [GeneratedRegex($"^{Pattern}\\z")]
     private static partial Regex NamePattern();
@@ -43,10 +54,10 @@ internal sealed partial class DestinationShape : ScalarShape<string>
     public override void WriteSchema(Utf8JsonWriter json)
     {
         json.WriteString("type", "string");
-        json.WriteString("pattern", $"^(role:)?{NameShape.Pattern}$");
+        json.WriteString("pattern", $"^(role:{NameShape.Pattern}|{NameShape.StorePattern})$");
     }
 
-    [GeneratedRegex($"^(role:)?{NameShape.Pattern}\\z")]
+    [GeneratedRegex($"^(role:{NameShape.Pattern}|{NameShape.StorePattern})\\z")]
     private static partial Regex Destination();
 }
 

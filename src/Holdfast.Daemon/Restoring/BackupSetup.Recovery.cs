@@ -43,7 +43,7 @@ internal sealed partial class BackupSetup
 
     private string AddFoundStore(RecoverySettings request, string place)
     {
-        var name = NewName(place, "-copy");
+        var name = NewName(ConfigInit.NameOf(place), "-copy");
         var settings = request
             .Store.Fields.Prepend(new("kind", request.Store.Kind))
             .Select(field => $"{YamlText.Scalar(field.Key)}: {YamlText.Scalar(field.Value)}")

@@ -106,7 +106,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 ? null
                 : request.Folders.FirstOrDefault(folder =>
                     (
-                        ConfigInit.NameOf(folder) == source.Name
+                        ConfigInit.SourceNameOf(folder) == source.Name
                         || Path.GetFileName(folder.TrimEnd('/')) == source.Name
                         || (!job.IsList && Path.GetFileName(folder.TrimEnd('/')) == Path.GetFileName(source.Path))
                     ) && !job.Sources.Any(other => IsAt(other, folder))
@@ -214,7 +214,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             )
             ?.Name;
 
-    private string NewSourceName(string folder) => NewName(folder == "/" ? "system" : folder, "");
+    private string NewSourceName(string folder) =>
+        NewName(folder == "/" ? "system" : ConfigInit.SourceNameOf(folder), "");
 
     private string AddSource(string name, string folder, IReadOnlyList<string> settings)
     {
@@ -232,7 +233,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         BackupArguments request
     )
     {
-        var name = NewName(given.Path ?? new Uri(location).Host, "-copy");
+        var name = NewName(ConfigInit.NameOf(given.Path ?? new Uri(location).Host), "-copy");
         var fields = StoreLocation.Fields(request.Destination).Where(field => field.Name != "watch").ToList();
         if (given.S3 is not null && !fields.Exists(field => field.Name is "access-key" or "profile" or "anonymous"))
             fields.AddRange(AccountOfShell());
@@ -323,9 +324,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
 
     private string Resolved(string path) => sources.Paths.Resolve(path).Path;
 
-    private string NewName(string place, string suffix)
+    private string NewName(string name, string suffix)
     {
-        var name = ConfigInit.NameOf(place);
         _added.Add(Free(name, name + suffix, [.. _present.Stores.Select(store => store.Name), .. _added]));
         return _added[^1];
     }

@@ -44,6 +44,23 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal("a", Read("home/photos/a.jpg"));
     }
 
+    [Theory]
+    [InlineData("Müller")]
+    [InlineData("Mu\u0308ller")]
+    [InlineData("写真")]
+    [InlineData("तस्वीरें")]
+    public async Task A_folder_comes_back_with_its_name_in_any_script(string name)
+    {
+        Write($"home/{name}/c.jpg", "c");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        await SucceedAsync("backup", name, "../mnt/disk");
+
+        await SucceedAsync("restore", "--backup", "../mnt/disk", "--to", "./back");
+        await SucceedAsync("restore", $"disk:{name}/c.jpg", "--to", "./one");
+
+        Assert.Equal("cc", Read($"home/back/{name}/c.jpg") + Read("home/one/c.jpg"));
+    }
+
     [Fact]
     public async Task A_home_directory_is_saved_without_the_state_and_the_key_in_it()
     {

@@ -118,7 +118,7 @@ internal sealed class SectionReader(string file, ParseContext context, SettingsM
         }
         foreach (var (name, place, value) in pairs)
         {
-            if (!NameShape.IsName(name))
+            if (!new NameShape(names.What).IsName(name))
             {
                 AddError(path, place, $"the name '{Shorten.Text(name)}'", new NameShape(names.What).Expected, null);
                 continue;

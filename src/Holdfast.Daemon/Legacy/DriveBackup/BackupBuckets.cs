@@ -142,7 +142,7 @@ internal sealed class BackupBuckets(BackupEnvironment environment, List<Imported
     private static string NameOf(string text)
     {
         var name = string.Concat(text.Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' ? c : '-'));
-        return NameShape.IsName(name) ? name : "bucket";
+        return new NameShape("store").IsName(name) ? name : "bucket";
     }
 
     private enum Cloud : byte
