@@ -99,7 +99,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, snapshots: 1000, cancellation);
         var rows = paths.ToAsyncEnumerable().Select(plan.FindAsync).OfType<BaselineEntry>();
         if (
-            plan.Deleter.IsUnconfirmed
+            plan.Deleter.Own is null
             || await FindMisleadingAsync(plan, rows, cancellation) is not { Count: > 0 } misleading
         )
             return;

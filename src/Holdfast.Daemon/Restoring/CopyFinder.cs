@@ -103,7 +103,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 {
                     Found = copy.Found with { Superseded = superseded },
                     IsSuperseded = superseded?.Contains(record.Path) == true,
-                    OfFormerHost = former.Find(one => last.Any(one.Last.IsAheadOf)).Copy,
+                    KnownNewer =
+                        former.Find(one => last.Any(one.Last.IsAheadOf)).Copy
+                        ?? await FindPartlyNewerAsync(copy, record, current, moment, cancellation),
                 }
             );
         }
@@ -186,9 +188,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             content is not { } summary ? null
             : isArchive ? new CopyPart(null, summary.All)
             : CopyPart.Of(job, record.Path);
-        var run = moment is { } wanted
-            ? await record.FindRunAsync(wanted, cancellation)
-            : await record.FindLastRunAsync(found.Store, cancellation);
+        var run = await record.FindRunAsync(found.Store, moment, content?.Files ?? 0, cancellation);
         var store = config.FindStore(found.Store);
         return new CopyCandidate(found with { Part = part }, content ?? default, run)
         {
@@ -203,6 +203,29 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 && await (moment ?? Moment.Latest).FindAsync(record.Records, record.Pair, cancellation)
                     is { Snapshot.IsChanging: true },
         };
+    }
+
+    private static async Task<NewerCopy?> FindPartlyNewerAsync(
+        CopyCandidate copy,
+        PathRecord record,
+        IEnumerable<(CopyCandidate Copy, PathRecord Record)> all,
+        Moment? moment,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var (other, theirs) in all)
+        {
+            if (
+                other.Content.Present != copy.Content.Present
+                && CopyRanking.IsAlternative(other, copy)
+                && await record.LacksFilesOfAsync(theirs, moment, cancellation)
+            )
+                return new NewerCopy(
+                    other.Store,
+                    $"a run did not save everything, so the copies differ; for the other, add '--from {other.Store}'"
+                );
+        }
+        return null;
     }
 
     private static async Task<HashSet<TreePath>?> FindSupersededAsync(

@@ -5,7 +5,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>A copy whose record has the path, with the facts by which copies are ranked.</summary>
 /// <param name="Found">The copy.</param>
 /// <param name="Content">What it has.</param>
-/// <param name="Run">The last run that saved all of the path; null if none did.</param>
+/// <param name="Run">The last run that saved the path; null if none did.</param>
 internal sealed record CopyCandidate(FoundCopy Found, ContentSummary Content, RunRecord? Run)
 {
     public string Store => Found.Store;
@@ -26,8 +26,8 @@ internal sealed record CopyCandidate(FoundCopy Found, ContentSummary Content, Ru
     /// <summary>Whether the path is one file, of which another copy has a later state.</summary>
     public bool IsSuperseded { get; init; }
 
-    /// <summary>A repository with a later snapshot from the machine that had the job before; null if there is none.</summary>
-    public NewerCopy? OfFormerHost { get; init; }
+    /// <summary>A store with later files, although its run does not rank higher; null if there is none.</summary>
+    public NewerCopy? KnownNewer { get; init; }
 
     /// <summary>The time by which copies are compared.</summary>
     public DateTimeOffset? CurrentAt => Lags ? Run?.Started - Snapshot.SameRound : Run?.Started;
@@ -36,7 +36,7 @@ internal sealed record CopyCandidate(FoundCopy Found, ContentSummary Content, Ru
 /// <summary>Decides in which order a restore tries copies, and which of them are known to be outdated.</summary>
 internal static class CopyRanking
 {
-    /// <summary>Those of the latest complete run first, whatever times their files have; of equals, local ones first.</summary>
+    /// <summary>Those of the latest run first, whatever times their files have; of equals, local ones first.</summary>
     public static IEnumerable<FoundCopy> Rank(IReadOnlyList<CopyCandidate> copies)
     {
         // What an archive has of a name is older than what the source had when it was last saved.
@@ -60,11 +60,11 @@ internal static class CopyRanking
         // A source that was restored from an older copy has later runs to that copy, and may have later edits too.
         if (others.Find(other => other.IsAheadOfSource && !copy.IsAheadOfSource) is { } ahead)
             return new NewerCopy(ahead.Store, $"while its run waits for approval, add '--from {ahead.Store}'");
-        return copy.OfFormerHost;
+        return copy.KnownNewer;
     }
 
-    // A copy without a part has nothing of the path, which can be the newer state.
-    private static bool IsAlternative(CopyCandidate one, CopyCandidate other) =>
+    /// <summary>Whether two copies stand in for each other. One without a part has nothing, which can be the newer state.</summary>
+    public static bool IsAlternative(CopyCandidate one, CopyCandidate other) =>
         one.Part == other.Part || (one.IsArchive == other.IsArchive && (one.Part is null || other.Part is null));
 
     // A job copies to one destination after the other: the first of them is not older than the last.

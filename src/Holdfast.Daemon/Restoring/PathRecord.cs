@@ -8,7 +8,8 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="All">Of names, sizes and times, with the entries that the source has lost.</param>
 /// <param name="Present">The same without those.</param>
 /// <param name="Access">Of status times, which change with owners and modes.</param>
-internal readonly record struct ContentSummary(int All, int Present, int Access);
+/// <param name="Files">The number of its present files.</param>
+internal readonly record struct ContentSummary(int All, int Present, int Access, long Files);
 
 /// <summary>What the record of one copy has of a path, with everything below it.</summary>
 /// <param name="Records">The state, or the records that were read from a catalog.</param>
@@ -45,12 +46,13 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
         ContentSummary? summary = null;
         await foreach (var row in ReadAsync(at, cancellation))
         {
-            var (all, present, access) = summary ?? default;
+            var (all, present, access, files) = summary ?? default;
             var own = HashCode.Combine(row.Path.Rebase(Path, TreePath.Root), row.Size, row.Source.Mtime);
             summary = new ContentSummary(
                 HashCode.Combine(all, own),
                 row.GoneAt > 0 ? present : HashCode.Combine(present, own),
-                HashCode.Combine(access, row.Source.Ctime)
+                HashCode.Combine(access, row.Source.Ctime),
+                row is { IsDirectory: false, GoneAt: 0 } ? files + 1 : files
             );
         }
         return summary;
@@ -64,36 +66,71 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
             .Select(version => (long?)version.Span.Until)
             .MaxAsync(cancellationToken: cancellation);
 
-    /// <summary>The run that made the snapshot of a moment; null if that lacks files or their contents.</summary>
-    public async ValueTask<RunRecord?> FindRunAsync(Moment at, CancellationToken cancellation) =>
-        await at.FindAsync(Records, Pair, cancellation)
-            is { IsSubstitute: false, Snapshot: { IsComplete: true, IsExpired: false, IsDoubtful: false } snapshot }
-            ? await Records.Runs.FindAsync(snapshot.Run, cancellation)
-            : null;
-
-    /// <summary>The last run to a store that copied all of the path.</summary>
-    public async ValueTask<RunRecord?> FindLastRunAsync(string destination, CancellationToken cancellation)
+    /// <summary>The latest run at a moment that has saved the path; null if there is none.</summary>
+    /// <param name="destination">The name of the store.</param>
+    /// <param name="at">The moment; null for the present.</param>
+    /// <param name="files">How many files the path has. A run that failed for half as many does not count.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async ValueTask<RunRecord?> FindRunAsync(
+        string destination,
+        Moment? at,
+        long files,
+        CancellationToken cancellation
+    )
     {
+        var made =
+            await (at ?? Moment.Latest).FindAsync(Records, Pair, cancellation)
+                is { IsSubstitute: false, Snapshot: { IsExpired: false, IsDoubtful: false } snapshot }
+            && await Records.Runs.FindAsync(snapshot.Run, cancellation) is { } run
+            && (
+                snapshot.IsComplete
+                || (
+                    run.State is RunState.Succeeded or RunState.Partial or RunState.Refused
+                    && await HasSavedAsync(run, cancellation)
+                )
+            )
+                ? run
+                : null;
+        if (at is not null)
+            return made;
+        // Later runs may have found that nothing has changed.
         var query = new RunQuery(Pair.Job, null, null, RunsAtATime)
         {
             Destination = destination,
             WithoutPlans = true,
             Ended = true,
         };
-        await foreach (var run in Records.Views.AllRunsAsync(query, cancellation))
-        {
-            if (run.DestinationUuid is { Length: > 0 } && run.DestinationUuid != Pair.DestinationUuid)
-                continue;
-            if (
-                run.State == RunState.Succeeded
-                || !await Records.Runs.OutcomesAsync(run.Id, cancellation).AnyAsync(HasFailed, cancellation)
-            )
-                return run;
-        }
-        return null;
+        var last = await Records
+            .Views.AllRunsAsync(query, cancellation)
+            .Where(one => one.DestinationUuid is not { Length: > 0 } uuid || uuid == Pair.DestinationUuid)
+            .FirstOrDefaultAsync(HasSavedAsync, cancellation);
+        return last is null || made?.Started > last.Started ? made : last;
 
-        bool HasFailed(Outcome outcome) =>
-            outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && Covers(outcome.Operation.Path);
+        async ValueTask<bool> HasSavedAsync(RunRecord one, CancellationToken token) =>
+            one.State == RunState.Succeeded
+            || await Records.Runs.OutcomesAsync(one.Id, token).LongCountAsync(IsUnsaved, token) * 2
+                < Math.Max(files, 1);
+    }
+
+    /// <summary>
+    /// Whether another copy has a later state of a file, because the snapshot of one of the two is incomplete.
+    /// </summary>
+    public async ValueTask<bool> LacksFilesOfAsync(PathRecord other, Moment? at, CancellationToken cancellation)
+    {
+        var moment = at ?? Moment.Latest;
+        if (
+            await moment.FindAsync(Records, Pair, cancellation) is not { Snapshot: var own }
+            || await moment.FindAsync(other.Records, other.Pair, cancellation) is not { Snapshot: var theirs }
+            || (own.IsComplete && theirs.IsComplete)
+        )
+            return false;
+        return await JoinAsync(other, at, cancellation)
+            .AnyAsync(
+                rows =>
+                    rows.Right is { Kind: EntryKind.File, GoneAt: 0 } file
+                    && (rows.Left is { } row ? IsLater(file, row) : theirs.Time > own.Time),
+                cancellation
+            );
     }
 
     /// <summary>
@@ -104,16 +141,7 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
         bool isOtherArchive,
         CancellationToken cancellation
     ) =>
-        SortedStreams
-            .JoinAsync(
-                ReadAsync(null, cancellation),
-                other
-                    .ReadAsync(null, cancellation)
-                    .Select(row => other.Path == Path ? row : row with { Path = row.Path.Rebase(other.Path, Path) }),
-                (left, right) =>
-                    CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory),
-                cancellation
-            )
+        JoinAsync(other, null, cancellation)
             .Where(rows =>
                 rows is { Left: { Kind: EntryKind.File } own, Right: { Kind: EntryKind.File } theirs }
                 && (isOtherArchive || theirs.GoneAt > 0 || own.GoneAt > 0)
@@ -123,6 +151,24 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
 
     /// <summary>Whether a path is this one, or below it.</summary>
     public bool Covers(TreePath path) => Path.IsRoot || path == Path || path.IsBelow(Path);
+
+    private bool IsUnsaved(Outcome outcome) =>
+        outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && Covers(outcome.Operation.Path);
+
+    private IAsyncEnumerable<(BaselineEntry? Left, BaselineEntry? Right)> JoinAsync(
+        PathRecord other,
+        Moment? at,
+        CancellationToken cancellation
+    ) =>
+        SortedStreams.JoinAsync(
+            ReadAsync(at, cancellation),
+            other
+                .ReadAsync(at, cancellation)
+                .Select(row => other.Path == Path ? row : row with { Path = row.Path.Rebase(other.Path, Path) }),
+            (left, right) =>
+                CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory),
+            cancellation
+        );
 
     private static bool IsLater(BaselineEntry row, BaselineEntry than) =>
         (row.Source.Ctime, row.PlacedAt).CompareTo((than.Source.Ctime, than.PlacedAt)) > 0

@@ -305,7 +305,7 @@ internal static class SnapshotFindings
             );
         else if (!isFile && latest.FirstOrDefault(one => !one.IsComplete && !one.IsReconstructed) is { } last)
             yield return Of(
-                request.Path.IsRoot ? Doubtful : Note,
+                request.Path.IsRoot || gaps[last.Run].Unsaved.Any(IsInside) ? Doubtful : Note,
                 $"the last snapshot is incomplete: its run did not save {Unsaved(last)}",
                 $"see: holdfast history {last.Run}"
             );
@@ -352,6 +352,8 @@ internal static class SnapshotFindings
                     $"see: holdfast history {snapshot.Run}"
                 );
         }
+
+        bool IsInside(string path) => $"{path}/".StartsWith($"{request.Path}/", StringComparison.Ordinal);
 
         bool HasSource(Snapshot snapshot) =>
             !request.Path.IsRoot && gaps[snapshot.Run].CompleteSources.Contains(TreePath.Show(request.Path.Top));

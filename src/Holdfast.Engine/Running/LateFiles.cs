@@ -44,7 +44,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             var late = new List<ScopeItem>();
             foreach (var item in items.Where(item => _seen.Add(item.Path)))
                 if (await request.Destination.StatAsync(item.Path, cancellation) is not { } copy || (request.KeepsVersions && copy.IsFile)) late.Add(item);
-            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late) }, entry => IsSmall(entry) && isPlanned?.Invoke(entry) != true, cancellation);
+            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late).WithParents() }, entry => IsSmall(entry) && isPlanned?.Invoke(entry) != true, cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
@@ -136,7 +136,9 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         && known.Destination == Stamp.Of(copy);
 
     private static bool IsNew(Operation operation) =>
-        operation.Kind == OperationKind.MakeDirectory || operation is { Kind: OperationKind.Create, CompareContent: false, From: null };
+        operation.Kind == OperationKind.MakeDirectory || operation is { Kind: OperationKind.Create, CompareContent: false, From: null }
+        // The copy of a deleted directory stays, but the snapshot lacks it until it is recorded as being back.
+        || operation is { Kind: OperationKind.Adopt or OperationKind.FinishDirectory, Source.IsDirectory: true, Baseline.GoneAt: > 0 };
 
     private static bool IsSmall(Entry entry) => entry.IsDirectory || entry is { Links: 1, Size: <= MaxSize };
 }

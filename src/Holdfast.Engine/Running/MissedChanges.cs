@@ -10,7 +10,9 @@ namespace Holdfast.Engine.Running;
 public sealed class MissedChanges
 {
     private const int MaxNames = 10_000;
+    private const int MaxHolds = 2;
     private List<MissedName> _names = [];
+    private Dictionary<ScopeItem, int> _holds = [];
 
     // The snapshot that lacks nothing but the names; null if none is known.
     private (long Pair, long Number)? _snapshot;
@@ -29,6 +31,15 @@ public sealed class MissedChanges
         scope.Items is { } items && !IsEmpty
             ? Scope.Of(items.Concat(_names.Where(name => name.IsRepeated).Select(name => name.Item)))
             : scope;
+
+    /// <summary>
+    /// Those of the <see cref="MovingDirectories"/> of a run that it keeps. After some runs, one counts as deleted.
+    /// </summary>
+    public List<ScopeItem> Hold(List<ScopeItem> moving)
+    {
+        _holds = moving.ToDictionary(item => item, item => _holds.GetValueOrDefault(item) + 1);
+        return moving.FindAll(item => _holds[item] <= MaxHolds);
+    }
 
     /// <summary>Whether a snapshot lacks nothing but the names.</summary>
     public bool Explains(SyncPair pair, Snapshot? snapshot) =>

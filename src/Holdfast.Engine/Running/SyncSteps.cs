@@ -338,6 +338,7 @@ internal sealed class SyncSteps(
     private async Task<RunPlan> WithoutMovingAsync(RunPlan plan, CancellationToken cancellation)
     {
         _moving = pair is null ? [] : await MovingDirectories.FindAsync(state, request, pair, plan, cancellation);
+        _moving = request.Missed?.Hold(_moving) ?? _moving;
         if (_moving.Count == 0)
             return plan;
         await state.Runs.DropPlanAsync(_run.Id, cancellation);

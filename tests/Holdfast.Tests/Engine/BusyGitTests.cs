@@ -84,6 +84,41 @@ public sealed class BusyGitTests
         }
     }
 
+    [Fact]
+    public async Task A_directory_of_objects_that_is_back_is_in_the_snapshot_with_them()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "git/HEAD = h\ngit/refs/heads/main = o\ngit/objects/aa/one = 1");
+        var git = $"{lab.Root}/source/git";
+        await SaveAsync(Scope.All);
+        Directory.Delete($"{git}/objects/aa", recursive: true);
+        await SaveAsync(Scope.All);
+        Directory.CreateDirectory($"{git}/objects/aa");
+        File.WriteAllText($"{git}/objects/aa/two", "2");
+        File.WriteAllText($"{git}/refs/heads/main", "the second");
+
+        await SaveAsync(Scope.Of([new ScopeItem(TreePath.From("git/refs/heads/main"), false)]).WithParents());
+
+        var copies = await lab.State.Versions.CopiesAsync(lab.Destination.Facts.Name, cancellation);
+        var saved = await lab
+            .State.Baselines.ReadAsync(copies[0].Pair, Scope.All, cancellation)
+            .Where(row => row.GoneAt == 0 && row.Path.IsBelow(TreePath.From("git/objects")))
+            .Select(row => $"{row.Path}")
+            .ToListAsync(cancellation);
+        Assert.Equal(["git/objects/aa", "git/objects/aa/two"], saved);
+
+        Task SaveAsync(Scope scope) =>
+            lab.Engine.RunAsync(
+                lab.Request(new MirrorRules { IsBackup = true }) with
+                {
+                    Scope = scope,
+                    KeepsVersions = true,
+                },
+                cancellation
+            );
+    }
+
     [Theory]
     [InlineData("site/.git", "refs/heads/main", true)]
     [InlineData("bare", "refs/heads/main", true)]

@@ -75,6 +75,9 @@ internal sealed class ChangingFiles(
 
     // Files that wait for the interval are copied in common rounds. Deletions near them wait for the next one.
     private readonly HashSet<ScopeItem> _deleted = [];
+
+    // Directories that have just gone. If one was renamed twice, its last name comes with the next changes.
+    private readonly HashSet<ScopeItem> _justGone = [];
     private DateTimeOffset _firstDeletion;
     private DateTimeOffset _lastRound;
     private DateTimeOffset _latest;
@@ -124,11 +127,13 @@ internal sealed class ChangingFiles(
             else if (!item.Deep && changes.Files.TryGetValue(item.Path, out var file) && MustWait(item.Path, file, now)) directories.Add(item.Path.Parent);
             else ready.Add(item);
         }
+        var hasNewDirectory = ready.Exists(item => item.Deep);
+        if (hasNewDirectory) ready.AddRange(_justGone.Where(_deleted.Remove));
+        if (hasNewDirectory || !isDeleted[true].Any(item => item.Deep)) _justGone.Clear();
         if (isDeleted.Contains(true))
         {
             var busy = _copied.Where(copy => IsInRounds(copy.Key, copy.Value, now)).Select(copy => copy.Key.Parent).ToHashSet();
             var sizes = ready.Where(item => changes.Files.ContainsKey(item.Path)).Select(item => changes.Files[item.Path].Size).ToHashSet();
-            var hasNewDirectory = ready.Exists(item => item.Deep);
             foreach (var item in isDeleted[true])
             {
                 // A rename is recognized only if one run sees both names.
@@ -225,6 +230,7 @@ internal sealed class ChangingFiles(
         if (_deleted.Count >= MaxRemembered || !IsBelowAny(deleted, busy)) return false;
         if (_deleted.Count == 0) _firstDeletion = now;
         _deleted.Add(deleted);
+        if (deleted.Deep && _justGone.Count < MaxRemembered) _justGone.Add(deleted);
         if (_waiting.TryGetValue(deleted.Path, out var file) && !IsLimited(deleted.Path, file)) _waiting.Remove(deleted.Path);
         return true;
     }

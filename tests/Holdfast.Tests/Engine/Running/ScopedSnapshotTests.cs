@@ -39,12 +39,14 @@ public sealed class ScopedSnapshotTests
     [Theory]
     [InlineData("mv a c", "a b", "a/file", "c/file")]
     [InlineData("rm -r a", "a b", "a/file", "")]
+    [InlineData("rm -r a", "a b", "a/file", "", true)]
     [InlineData("rm -r a", "a", "", "")]
     public async Task A_directory_that_is_renamed_again_before_its_run_stays_in_the_snapshot(
         string change,
         string reported,
         string first,
-        string second
+        string second,
+        bool isBusy = false
     )
     {
         await using var lab = new EngineFixture(local: true);
@@ -54,7 +56,9 @@ public sealed class ScopedSnapshotTests
         Tools.Run("sh", "-c", $"cd \"$0\" && {change}", lab.Source.Facts.Location);
 
         Assert.Equal(first, await RunAsync(Directories(reported), isBehind: true));
-        Assert.Equal(second, await RunAsync(Directories("b c"), isBehind: false));
+        if (isBusy)
+            Assert.Equal(first, await RunAsync(Directories("x"), isBehind: true));
+        Assert.Equal(second, await RunAsync(Directories("b c"), isBusy));
         Assert.True(missed.IsEmpty);
 
         static Scope Directories(string names) =>

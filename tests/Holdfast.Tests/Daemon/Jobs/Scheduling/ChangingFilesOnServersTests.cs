@@ -208,6 +208,20 @@ public sealed class ChangingFilesOnServersTests
         Assert.Contains(new ScopeItem(TreePath.From("d"), true), _files.Add(Changed("d"), Start.AddSeconds(40)).Items!);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_directory_that_is_renamed_twice_goes_with_its_last_name(bool isAtOnce)
+    {
+        Assert.Equal([true, true, false], new[] { Change("log", 0), Change("log", 10), Change("log", 20) });
+        Assert.Empty(_files.Add(Deleted("first", isDirectory: true), Start.AddSeconds(30)).Items!);
+        if (!isAtOnce)
+            Change("log", 31);
+        var last = StoreChanges.Of(Scope.Of([new ScopeItem(TreePath.From("last"), true)]));
+
+        Assert.Equal(isAtOnce ? ["first", "last"] : ["last"], NamesOf(_files.Add(last, Start.AddSeconds(32))));
+    }
+
     private static string[] NamesOf(Scope scope) => [.. scope.Items!.Select(item => $"{item.Path}")];
 
     private static StoreChanges Changed(string name)
