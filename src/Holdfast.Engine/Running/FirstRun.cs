@@ -32,6 +32,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private long _unprivileged;
     private long _lackingWithoutCopy;
     private bool _hasOlderDirectories;
+    private bool _hasStricter;
     private bool _hasUndeletedDirectories;
 
     /// <summary>Files that show the source to be older. The next run knows them by these, whatever was written since.</summary>
@@ -104,6 +105,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         if (_writtenSince.Overlaps(_older.Keys))
             restore += "; those that may have been written since need --force, see: holdfast findings";
+        else if (_hasStricter)
+            restore += "; it keeps access that is stricter than the saved one, so approve the run if only that is left";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
@@ -192,6 +195,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             }
             if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
                 continue;
+            _hasStricter |= age == EntryAge.Stricter;
             // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.
             if (wanted is null && entry.IsDirectory)
                 _hasUndeletedDirectories = true;

@@ -92,7 +92,10 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
                 );
         foreach (var one in entries)
         {
-            var earlier = isDoubtful && one.Wanted is null ? [] : states[one.Path];
+            var earlier =
+                isDoubtful && one.Wanted is null
+                    ? await states[one.Path].ToAsyncEnumerable().Where(IsRenamedAsync).ToListAsync(cancellation)
+                    : states[one.Path];
             ages.Add((one, await CompareAsync(one, earlier, cancellation)));
         }
         return ages;
@@ -105,6 +108,13 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
     /// <summary>Whether an entry was modified before a saved state.</summary>
     internal static bool HasEarlierTime(Entry entry, BaselineEntry row, Fidelity common) =>
         entry.Mtime < row.Source.Mtime && !common.SameMtime(entry.Mtime, row.Source.Mtime);
+
+    private async ValueTask<bool> IsRenamedAsync(BaselineEntry row, CancellationToken cancellation) =>
+        row.Kind == EntryKind.File
+        && snapshots is [(var pair, { IsDoubtful: false })]
+        && (await state.Snapshots.FindPlacesAsync(pair, row, cancellation)).Any(place =>
+            place.Path != row.Path && place.Copy is { GoneAt: 0 }
+        );
 
     private async ValueTask<EntryAge> CompareAsync(
         ComparedEntry compared,

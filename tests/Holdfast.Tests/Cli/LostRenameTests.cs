@@ -149,15 +149,20 @@ public sealed class LostRenameTests : IDisposable
         Assert.Equal(["log=another", "notes=needed"], _stage.Tree("one"));
     }
 
-    [Fact]
-    public async Task An_update_brings_the_files_that_it_added_with_those_that_it_replaced()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_update_brings_the_files_that_it_added_with_those_that_it_replaced(bool renames)
     {
+        _stage.Write("data/mail", "unread");
         _stage.Write("data/head", "objects/1");
         _stage.Write("data/objects/1", "first");
         await _stage.DayAsync();
         var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
         _stage.Write("data/head", "objects/new/2");
         _stage.Write("data/objects/new/2", "second");
+        if (renames)
+            File.Move(_stage.Place("data/mail"), _stage.Place("data/mail,S"));
         await _stage.DayAsync();
         var truth = _stage.Tree("data");
         LoseRunAfter(written);
