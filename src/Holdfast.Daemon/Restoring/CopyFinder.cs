@@ -222,7 +222,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             )
                 return new NewerCopy(
                     other.Store,
-                    $"a run did not save everything, so the copies differ; for the other, add '--from {other.Store}'"
+                    $"one of their snapshots is incomplete or has expired. For the other copy, add '--from {other.Store}'"
                 );
         }
         return null;

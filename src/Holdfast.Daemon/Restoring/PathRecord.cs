@@ -113,24 +113,29 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
     }
 
     /// <summary>
-    /// Whether another copy has a later state of a file, because the snapshot of one of the two is incomplete.
+    /// Whether another copy has a later state of a file. It is asked only if the snapshot of one of the two is
+    /// incomplete or has expired, because their runs tell that otherwise.
     /// </summary>
     public async ValueTask<bool> LacksFilesOfAsync(PathRecord other, Moment? at, CancellationToken cancellation)
     {
         var moment = at ?? Moment.Latest;
         if (
-            await moment.FindAsync(Records, Pair, cancellation) is not { Snapshot: var own }
-            || await moment.FindAsync(other.Records, other.Pair, cancellation) is not { Snapshot: var theirs }
-            || (own.IsComplete && theirs.IsComplete)
+            await moment.FindAsync(Records, Pair, cancellation) is not { } own
+            || await moment.FindAsync(other.Records, other.Pair, cancellation) is not { } theirs
+            || (theirs.IsSubstitute && theirs.Snapshot.Time > moment.Time)
+            || (IsWhole(own) && IsWhole(theirs))
         )
             return false;
         return await JoinAsync(other, at, cancellation)
             .AnyAsync(
                 rows =>
                     rows.Right is { Kind: EntryKind.File, GoneAt: 0 } file
-                    && (rows.Left is { } row ? IsLater(file, row) : theirs.Time > own.Time),
+                    && (rows.Left is { } row ? IsLater(file, row) : theirs.Snapshot.Time > own.Snapshot.Time),
                 cancellation
             );
+
+        static bool IsWhole(FoundSnapshot found) =>
+            found is { IsSubstitute: false, Snapshot: { IsComplete: true, IsExpired: false } };
     }
 
     /// <summary>

@@ -15,6 +15,8 @@ internal static class SnapshotFindings
     /// <summary>Code of the finding that the restored tree may not be that of the wanted time.</summary>
     public const string Doubtful = "doubtful-snapshot";
 
+    private static readonly TimeSpan FarBefore = TimeSpan.FromHours(36);
+
     /// <summary>Names a run that saved something newer than the restored snapshots, and left no snapshot.</summary>
     public static async Task<IEnumerable<Finding>> OfUnfinishedRunAsync(
         SavedTree tree,
@@ -315,6 +317,13 @@ internal static class SnapshotFindings
             var name = NameOf(snapshot, request.At!.Value);
             if (found.IsSubstitute)
                 yield return Of(Doubtful, OfSubstitute(snapshot, request.At.Value), "see: holdfast snapshots");
+            // Its disk may have been away at that time.
+            else if (request is { Snapshot: null, WantsLatest: false } && request.At - snapshot.Time > FarBefore)
+                yield return Of(
+                    Note,
+                    $"this is {name}, the last one in {request.Store} before that time",
+                    "see: holdfast snapshots"
+                );
             if (found.Alternative is { } other)
                 yield return Of(
                     Doubtful,

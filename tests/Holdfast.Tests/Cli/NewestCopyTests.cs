@@ -75,6 +75,22 @@ public sealed class NewestCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task An_old_disk_does_not_pass_for_a_time_whose_snapshot_has_expired()
+    {
+        _stage.Configure("keep: { last: 1 }");
+        await SaveDraftAsync();
+        foreach (var day in new[] { "tuesday", "wednesday", "thursday", "friday" })
+        {
+            _stage.Write("data/docs/thesis", day);
+            await RunWithoutAsync("one", "succeeded");
+        }
+
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "data:docs", "--at", "3d", "--to", "./back");
+
+        Assert.Contains("this is snapshot 2 of 2026-11-02", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task References_are_packed_while_a_deletion_waits_for_approval()
     {
         _stage.Write("data/film", new string('x', 30_000_000));
