@@ -170,7 +170,7 @@ internal sealed class CopyBackPlanner(
         if (isExact && there is { IsFile: true, Links: > 1 } && !common.SameMtime(saved.Mtime, there.Mtime))
             return true;
         // So would setting the owner or mode, also for names outside of what is restored.
-        if (request.Force && there is { IsFile: true, Links: > 1 } && !_top.IsRoot && !HasSameAccess(saved, there))
+        if (request.Force && there is { IsFile: true, Links: > 1 } && !HasSameAccess(saved, there))
             return true;
         // The names of a regular file are joined when its content is compared.
         if (!request.Force || saved.IsFile || !saved.SharesCopy || !common.HardLinks)

@@ -18,6 +18,12 @@ internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
     /// <summary>Whether another job began to write to the store after the last run of this one.</summary>
     public bool IsFollowedBy(SavedPart other) =>
         other != this && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && other.Copy.First > Copy.Latest;
+
+    /// <summary>Whether the same repository has a later snapshot of another series, as after 'restic copy'.</summary>
+    public bool IsOlderSeriesThan(SavedPart other) =>
+        Series.IsRepository(Copy.Pair.DestinationUuid)
+        && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid
+        && other.Found?.Snapshot.Time > Found?.Snapshot.Time;
 }
 
 /// <summary>A state, and whose it is.</summary>
@@ -243,7 +249,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         if (Series.HasDeletedFiles(entry.Part.Copy.Pair.Job))
             return await IsNameTakenAsync(entry, cancellation);
         var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
-        foreach (var later in parts.Where(entry.Part.IsFollowedBy))
+        foreach (var later in parts.Where(part => entry.Part.IsFollowedBy(part) || entry.Part.IsOlderSeriesThan(part)))
         {
             if (
                 later.Found is { Snapshot: { IsComplete: true, IsDoubtful: false, IsReconstructed: false } snapshot }
@@ -257,6 +263,8 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
                 )
             )
                 return true;
+            if (!entry.Part.IsFollowedBy(later))
+                continue;
             var last = later.Found?.Snapshot.Number ?? long.MaxValue;
             var states = state.Snapshots.ReadAllAsync(later.Copy.Pair, scope, cancellation);
             if (await states.AnyAsync(one => one.Since <= last, cancellation))

@@ -307,7 +307,7 @@ internal static class SnapshotFindings
             );
         else if (!isFile && latest.FirstOrDefault(one => !one.IsComplete && !one.IsReconstructed) is { } last)
             yield return Of(
-                request.Path.IsRoot || gaps[last.Run].Unsaved.Any(IsInside) ? Doubtful : Note,
+                MayLackFiles(last) ? Doubtful : Note,
                 $"the last snapshot is incomplete: its run did not save {Unsaved(last)}",
                 $"see: holdfast history {last.Run}"
             );
@@ -362,7 +362,11 @@ internal static class SnapshotFindings
                 );
         }
 
-        bool IsInside(string path) => $"{path}/".StartsWith($"{request.Path}/", StringComparison.Ordinal);
+        bool MayLackFiles(Snapshot snapshot) =>
+            request.Path.IsRoot
+            || (gaps[snapshot.Run].Unsaved is [] && !HasSource(snapshot))
+            || gaps[snapshot.Run]
+                .Unsaved.Any(path => $"{path}/".StartsWith($"{request.Path}/", StringComparison.Ordinal));
 
         bool HasSource(Snapshot snapshot) =>
             !request.Path.IsRoot && gaps[snapshot.Run].CompleteSources.Contains(TreePath.Show(request.Path.Top));

@@ -63,7 +63,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
         // What an installation has made before the restore was in its way, and is no later state of the saved file.
-        foreach (var (saved, _) in _shrunk.Where(one => one.Born < _firstRestored))
+        foreach (var (saved, _) in _shrunk.Where(IsOfInstallation))
         {
             _older[saved.Path] = saved;
             _writtenSince.Add(saved.Path);
@@ -127,6 +127,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 .MaxBy(one => one.Files),
         };
     }
+
+    private bool IsOfInstallation((BaselineEntry Saved, long Born) file) =>
+        _firstRestored is { } restored ? file.Born < restored : _newDirectories.Contains(file.Saved.Path.Parent);
 
     private async Task CollectAsync(Operation[] operations, OlderStates states, CancellationToken cancellation)
     {

@@ -36,7 +36,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         if (await state.Runs.FindAsync(last.Run, cancellation) is not null)
             return hasChanged;
         var outcomes = await FindAsync(pair, cancellation);
-        await HashAsync(outcomes, cancellation);
+        await ExamineAsync(outcomes, cancellation);
         return await RecordAsync(request.Run with { Id = last.Run }, pair, outcomes, cancellation) || hasChanged;
     }
 
@@ -99,8 +99,8 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             cancellation
         );
 
-    // The source may never have these contents again, so only their copies can give the hashes that checks need.
-    private Task HashAsync(List<Outcome> outcomes, CancellationToken cancellation) =>
+    // The source may never have these contents again, so only their copies can give their hashes and attributes.
+    private Task ExamineAsync(List<Outcome> outcomes, CancellationToken cancellation) =>
         Parallel.ForAsync(
             0,
             outcomes.Count,
@@ -111,13 +111,17 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             },
             async (index, token) =>
             {
-                if (
-                    outcomes[index]
-                    is not { Written: { IsFile: true } copy, Operation.Kind: not OperationKind.Move } outcome
-                )
+                if (outcomes[index] is not { Written: { } copy, Operation.Kind: not OperationKind.Move } outcome)
                     return;
                 try
                 {
+                    if (outcome.Operation.Baseline?.Kind != copy.Kind)
+                        outcomes[index] = outcome = outcome with
+                        {
+                            SourceRead = await WithAttributesAsync(copy, token),
+                        };
+                    if (!copy.IsFile)
+                        return;
                     var (hash, _) = await ContentComparer.HashAsync(
                         request.Destination,
                         copy,
@@ -133,6 +137,13 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 }
             }
         );
+
+    private async ValueTask<Entry?> WithAttributesAsync(Entry copy, CancellationToken cancellation) =>
+        copy.Kind != EntryKind.Symlink
+        && request.Destination.GetCapability<IMetadataStore>() is { } store
+        && (request.Destination.Facts.Fidelity.Xattrs || store.SetsAclsLater)
+            ? await store.ReadAclsAsync(copy, cancellation)
+            : null;
 
     private BaselineChange[] ChangesOf(Outcome outcome)
     {
@@ -155,6 +166,15 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             Destination = default,
             Uncopied = operation.Source!.Uncopied & UncopiedAttributes.OwnerListed,
         };
+        // With an access control list, the mode of the copy shows its mask as the group's access.
+        if (outcome.SourceRead?.Xattrs is { IsEmpty: false } attributes)
+            known = known with
+            {
+                XattrDigest = attributes.Digest(),
+                Extra = ExtraMetadata.Of(attributes),
+                Source = known.Source with { Mode = attributes.LimitMode(known.Source.Mode) },
+                Uncopied = known.Uncopied | attributes.Uncopied | UncopiedAttributes.AclChecked,
+            };
         var written = known with
         {
             Size = entry.Size,

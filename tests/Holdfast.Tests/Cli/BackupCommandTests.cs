@@ -125,6 +125,21 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_small_file_of_a_new_installation_does_not_replace_the_saved_one_before_any_restore()
+    {
+        Write("home/letters/b.txt", new string('x', 1000));
+        await SucceedAsync("backup", "photos", "letters", "../mnt/disk");
+        LoseSettings();
+        Directory.Move(At("home/letters"), At("home/burnt"));
+        File.Delete(At("home/photos/a.jpg"));
+        Write("home/letters/b.txt", "new");
+
+        var answer = await RunAsync("backup", "photos", "letters", "../mnt/disk");
+
+        Assert.Equal((3, 1000), (answer.ExitCode, Read("mnt/disk/letters/b.txt").Length));
+    }
+
+    [Fact]
     public async Task A_command_does_not_wait_for_sources_that_are_all_missing()
     {
         await SucceedAsync("backup", "photos", "letters", "../mnt/disk");

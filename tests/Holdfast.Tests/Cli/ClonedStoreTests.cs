@@ -28,7 +28,7 @@ public sealed class ClonedStoreTests : IDisposable
             Stage.Write("data/file", text);
             var (code, told) = await Stage.TryAsync("run");
             Assert.NotEqual(ExitCode.Done, code);
-            Assert.Contains("it is the store one or a copy of it", told, StringComparison.Ordinal);
+            Assert.Matches("it is the store one or a copy of it.*give it an empty place", told);
         }
 
         Assert.Equal(["file=the third"], await _repository.RestoreAsync("--at", "3"));

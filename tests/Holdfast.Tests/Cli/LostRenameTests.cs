@@ -2,6 +2,7 @@ using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
 using Holdfast.TestKit;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -200,6 +201,27 @@ public sealed class LostRenameTests : IDisposable
         await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
         await _stage.RunAsync(ExitCode.Failed, "restore", "data:new");
         Assert.False(File.Exists(_stage.Place("data/new")));
+    }
+
+    [Fact]
+    public async Task A_file_that_only_it_saved_comes_back_with_the_access_control_list_of_its_copy()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/setfacl"), "needs the package acl");
+        _stage.Write("data/old", "first");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/new", "second");
+        AclText.Set(_stage.Place("data/new"), "u:3003:rw,g::-,o::-");
+        var access = AclText.Of(_stage.Place("data/new"));
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        File.Delete(_stage.Place("data/new"));
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "run", "backup");
+
+        await _stage.RunAsync(null, "restore", "data:new");
+
+        Assert.Equal(access, AclText.Of(_stage.Place("data/new")));
     }
 
     [Fact]

@@ -111,6 +111,20 @@ public sealed class SeveralSourcesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_forced_restore_corrects_the_mode_of_a_file_that_is_in_two_sources()
+    {
+        Posix.Link(Bytes("a/f"), Bytes("a-b/link"));
+        var mode = File.GetUnixFileMode(_backup.Place("a/f"));
+        await _backup.DayAsync();
+        File.SetUnixFileMode(_backup.Place("a/f"), (UnixFileMode)Modes.O700);
+
+        await _backup.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place", "--force");
+
+        Assert.Equal(mode, File.GetUnixFileMode(_backup.Place("a/f")));
+        Assert.Equal(Posix.Lstat(Bytes("a/f"))!.Inode, Posix.Lstat(Bytes("a-b/link"))!.Inode);
+    }
+
+    [Fact]
     public async Task A_file_that_differs_is_not_replaced_by_a_link_to_another_source()
     {
         Posix.Link(Bytes("a/f"), Bytes("a-b/link"));

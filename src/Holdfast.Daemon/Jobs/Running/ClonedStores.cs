@@ -62,12 +62,14 @@ internal static class ClonedStores
             store.Name,
             TreePath.Root,
             StoreFault.Refused,
-            $"it is the store {other} or a copy of it, and one record cannot tell of both"
+            $"it is the store {other} or a copy of it, and one record cannot tell of both; give it an empty place instead. "
+                + (
+                    store.IsRepository
+                        ? "For the earlier snapshots, use 'restic init --copy-chunker-params' and 'restic copy'"
+                        : "A copy that is not encrypted becomes a store of its own if you delete its .holdfast"
+                )
         )
         {
-            Advice = store.IsRepository
-                ? "give it an empty place instead. For the earlier snapshots, use 'restic init --copy-chunker-params' and 'restic copy'"
-                : "give it an empty place instead. A copy that is not encrypted becomes a store of its own if you delete its .holdfast",
             IsPermanent = true,
         };
 }

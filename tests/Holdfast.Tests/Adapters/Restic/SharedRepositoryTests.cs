@@ -426,6 +426,26 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Snapshots_that_restic_copied_from_another_repository_are_not_mixed_with_later_ones()
+    {
+        var other = "other: { kind: local, path: two, format: restic, password: \"file:password\" }";
+        var configuration = Stage.Read("holdfast.yaml").Replace("two: { kind: local, path: two }", other);
+        Stage.Write("data/doc", "first");
+        await Stage.DayAsync();
+        Stage.Write("holdfast.yaml", configuration.Replace("to: one", "to: other"));
+        Stage.Write("data/temporary", "deleted later");
+        await Stage.DayAsync();
+        await _repository.ResticAsync("copy", "--from-repo", "two", "--from-password-file", "password");
+        Stage.Write("holdfast.yaml", configuration);
+        File.Delete(Stage.Place("data/temporary"));
+        Stage.Write("data/doc", "the second");
+        await Stage.DayAsync();
+        _repository.LoseState();
+
+        Assert.Equal(["doc=the second"], await _repository.RestoreAsync("--at", "last"));
+    }
+
+    [Fact]
     public async Task A_password_that_is_no_text_makes_no_repository()
     {
         File.WriteAllBytes(Stage.Place("password"), [(byte)'k', 0x81, 0x92]);
