@@ -19,11 +19,11 @@ internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
     public bool IsFollowedBy(SavedPart other) =>
         other != this && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && other.Copy.First > Copy.Latest;
 
-    /// <summary>Whether the same repository has a later snapshot of another series, as after 'restic copy'.</summary>
-    public bool IsOlderSeriesThan(SavedPart other) =>
-        Series.IsRepository(Copy.Pair.DestinationUuid)
-        && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid
-        && other.Found?.Snapshot.Time > Found?.Snapshot.Time;
+    /// <summary>The same, but snapshots in a repository count by their times: 'restic copy' lets series overlap.</summary>
+    public bool IsOlderThan(SavedPart other) =>
+        Series.IsRepository(Copy.Pair.DestinationUuid) && (Found, other.Found) is ({ } own, { } theirs)
+            ? other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && theirs.Snapshot.Time > own.Snapshot.Time
+            : IsFollowedBy(other);
 }
 
 /// <summary>A state, and whose it is.</summary>
@@ -249,7 +249,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         if (Series.HasDeletedFiles(entry.Part.Copy.Pair.Job))
             return await IsNameTakenAsync(entry, cancellation);
         var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
-        foreach (var later in parts.Where(part => entry.Part.IsFollowedBy(part) || entry.Part.IsOlderSeriesThan(part)))
+        foreach (var later in parts.Where(entry.Part.IsOlderThan))
         {
             if (
                 later.Found is { Snapshot: { IsComplete: true, IsDoubtful: false, IsReconstructed: false } snapshot }

@@ -147,7 +147,7 @@ internal static class SnapshotFindings
         return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
 
         bool Overlaps(RecordedCopy other, RecordedNames names) =>
-            Series.HostOf(other.Pair.Job) == Series.HostOf(job)
+            (request.IsOfBackup || Series.HostOf(other.Pair.Job) == Series.HostOf(job))
             && (
                 request.Path.IsRoot && names.Places.Count > 0 ? names.Places.Values : [names.Absolute(request.Path)]
             ).Any(place =>

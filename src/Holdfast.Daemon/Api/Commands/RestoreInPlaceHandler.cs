@@ -61,7 +61,13 @@ internal static class RestoreInPlaceHandler
         if (request is { Path.IsRoot: true, At: not null } and ({ Snapshot: null } or { WantsLatest: true }))
             exit = RunHandler.Worse(
                 exit,
-                await NameOtherProgramsAsync(call, request, [.. jobs.SelectMany(job => job.Tree.Parts)], cancellation)
+                await NameOtherProgramsAsync(
+                    call,
+                    request,
+                    [.. jobs.SelectMany(job => job.Tree.Parts)],
+                    all,
+                    cancellation
+                )
             );
         if (call.Has("dry-run"))
             return exit;
@@ -82,6 +88,7 @@ internal static class RestoreInPlaceHandler
         CommandCall call,
         RestoreRequest request,
         List<SavedPart> restored,
+        List<SavedPlace> places,
         CancellationToken cancellation
     )
     {
@@ -93,12 +100,18 @@ internal static class RestoreInPlaceHandler
         var others =
             from part in tree.Parts
             let pair = part.Copy.Pair
-            where Series.IsOfOtherProgram(pair.Job) && Series.HostOf(pair.Job) == Series.HostOf(first.Job)
-            where !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
-            select (pair.Job, part.Found!.Snapshot);
-        foreach (var (job, snapshot) in others)
+            where Series.IsOfOtherProgram(pair.Job) && !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
+            let isNewer = restored.Exists(taken => taken.Found?.Snapshot.Time < part.Found!.Snapshot.Time)
+            // With 'snapshot-host', the two programs have different names for one machine.
+            where
+                Series.HostOf(pair.Job) == Series.HostOf(first.Job)
+                || (
+                    isNewer
+                    && places.Exists(place => SeriesChoice.Covers(part.Copy, SeriesChoice.FromRoot(place.Directory)))
+                )
+            select (pair.Job, part.Found!.Snapshot, isNewer);
+        foreach (var (job, snapshot, isNewer) in others)
         {
-            var isNewer = restored.Exists(part => part.Found?.Snapshot.Time < snapshot.Time);
             await call.Sink.OutputAsync(
                 $"The backup also has {(isNewer ? "a newer snapshot" : "snapshots")} of {job}, which was not restored; to restore it, add: --at {snapshot.Run}",
                 cancellation

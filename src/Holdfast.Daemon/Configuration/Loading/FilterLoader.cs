@@ -76,11 +76,13 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         if (_sources.Count > 0 && ForSources(pattern, rules[0].IsInclude) is { Count: > 0 } each)
         {
             var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && paths.Exists(pattern, source.Root)).Select(source => $"/{source.Name}{pattern}").ToList();
-            if (hit.Count > 1)
+            if (hit.Count > 1 || (hit.Count == 1 && PatternPaths.IsOfMachine(pattern) && _sources.All(source => source.Root != "/")))
                 warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a path in one source", $"it leaves out {string.Join(" and ", hit)}; write those that you mean"));
             return each.ConvertAll(one => FilterRule.Parse(sign + one, place.ToString()));
         }
         var meant = paths.FromRoot(pattern, root);
+        if (!rules[0].IsInclude && root is { Length: > 1 } && PatternPaths.IsOfMachine(pattern) && paths.Exists(pattern, root))
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store", $"it leaves out {root}{pattern}, and not that directory of the machine; remove it, or write .{pattern} if you mean that"));
         if (paths.MatchesNothing(meant, root)) warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store, such as /private", "it matches nothing"));
         else
         {

@@ -33,6 +33,9 @@ internal sealed class PatternPaths(string? home, IPathResolver paths)
     public bool MatchesNothing(string pattern, string? root) =>
         HomeNames.Any(name => pattern.StartsWith(name, StringComparison.Ordinal)) || pattern.Trim('/').Split('/').Any(part => part is "" or "." or "..") || IsElsewhere(pattern, root);
 
+    /// <summary>Whether it names a directory that lists of exclusions for a whole machine have.</summary>
+    public static bool IsOfMachine(string pattern) => pattern.TrimEnd('*', '/') is "/dev" or "/media" or "/mnt" or "/proc" or "/run" or "/sys";
+
     /// <summary>Whether a store has the path that a pattern from its top names.</summary>
     public bool Exists(string pattern, string? root) => root is not null && paths.Resolve(root + pattern.TrimEnd('*', '/')).Exists;
 

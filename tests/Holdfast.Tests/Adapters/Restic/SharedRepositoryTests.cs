@@ -425,8 +425,31 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync("--at", "latest"));
     }
 
-    [Fact]
-    public async Task Snapshots_that_restic_copied_from_another_repository_are_not_mixed_with_later_ones()
+    [Theory]
+    [InlineData("--in-place")]
+    [InlineData("--to=./back")]
+    public async Task A_newer_snapshot_of_restic_is_named_whatever_its_machine_is_called(string target)
+    {
+        Stage.Write("data/thesis", "old");
+        await _repository.RunAsync("run");
+        var later = Stage.Time.GetUtcNow().AddHours(1).ToLocalTime();
+        var time = later.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+        await _repository.ResticAsync("backup", "--host", "renamed", "--time", time, Stage.Place("data"));
+        Stage.Time.Advance(TimeSpan.FromHours(2));
+
+        var told = await Stage.RunAsync(
+            ExitCode.Failed,
+            ["restore", "--backup", "./one", "--password-file", "password", target]
+        );
+
+        Assert.Contains("restic@renamed:", told, StringComparison.Ordinal);
+        Assert.Contains("a newer snapshot", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-9)]
+    public async Task Snapshots_that_restic_copied_from_another_repository_are_not_mixed_with_later_ones(int days)
     {
         var other = "other: { kind: local, path: two, format: restic, password: \"file:password\" }";
         var configuration = Stage.Read("holdfast.yaml").Replace("two: { kind: local, path: two }", other);
@@ -441,6 +464,7 @@ public sealed class SharedRepositoryTests : IDisposable
         Stage.Write("data/doc", "the second");
         await Stage.DayAsync();
         _repository.LoseState();
+        Stage.Time.SetClock(Stage.Time.GetUtcNow().AddDays(days));
 
         Assert.Equal(["doc=the second"], await _repository.RestoreAsync("--at", "last"));
     }

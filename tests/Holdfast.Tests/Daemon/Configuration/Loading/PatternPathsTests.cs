@@ -53,6 +53,21 @@ public sealed class PatternPathsTests
     }
 
     [Theory]
+    [InlineData("data", "/srv/data", "/dev", true)]
+    [InlineData("[data]", "/srv/data", "/dev/*", true)]
+    [InlineData("data", "/srv/data", "./dev", false)]
+    [InlineData("data", "/", "/dev", false)]
+    public void An_exclusion_for_a_whole_machine_that_hits_a_source_is_a_warning(string from, string root, string pattern, bool warns)
+    {
+        var result = Reading.Load($$"""
+            stores: { data: { kind: local, path: {{root}} }, b: { kind: memory } }
+            jobs: { m: { kind: backup, from: {{from}}, to: b, exclude: ['{{pattern}}'] } }
+            """);
+
+        Assert.Equal(warns, result.Warnings.Any(one => one.ToString().Contains("it leaves out", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("/", "/media", true, null)]
     [InlineData("/", "/srv/data/media", false, null)]
     [InlineData("/srv/a", "/media", false, "it leaves out /a/media and /data/media")]
