@@ -76,7 +76,14 @@ internal sealed class RestoredMetadata(
         if (
             source.Saved is { } row
             && row.Uncopied.HasFlag(UncopiedAttributes.Inferred)
-            && (row.GoneAt > 0 || (row is { IsDirectory: true, Source.Ctime: 0 } && operation.Destination is null))
+            && (
+                row.GoneAt > 0
+                || (
+                    row.Source.Ctime == 0
+                    && operation.Destination is null
+                    && (row.IsDirectory || past is RestoredView { CopiesKeepAttributes: false })
+                )
+            )
         )
             report(Inferred(source.Path));
         ReportUnkept(operation, wanted, report);

@@ -67,6 +67,7 @@ public class StoreException : IOException
             var time = until.UtcDateTime.ToString("u", System.Globalization.CultureInfo.InvariantCulture);
             cause += $"{(host.Length > 0 ? $" from {host}" : "")}, or was killed there. In that case its lock expires "
                 + $"by itself at {time}, and runs work again. Restoring from the store does not need the lock";
+            if (store.Facts.IsRepository) cause += ". The lock may be restic's; if that was killed, run 'restic unlock'";
         }
         return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause) { PassesAt = other?.Until };
     }

@@ -46,7 +46,10 @@ internal static class SnapshotsHandler
         }
         if (count > 0)
             return ExitCode.Done;
-        await call.Sink.OutputAsync($"{store}: no snapshots; no job has copied from or to it", cancellation);
+        var cause = call.Has("backup")
+            ? "if the backup is in a directory or prefix below, add that to --backup"
+            : "no job has copied from or to it";
+        await call.Sink.OutputAsync($"{store}: no snapshots; {cause}", cancellation);
         return ExitCode.Failed;
     }
 

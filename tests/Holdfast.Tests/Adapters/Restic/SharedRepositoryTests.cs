@@ -382,8 +382,10 @@ public sealed class SharedRepositoryTests : IDisposable
         await Stage.DayAsync();
         _repository.AddLock(TimeSpan.FromMinutes(1), process: int.MaxValue, isOfRestic: true);
 
-        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("run", "backup")).Code);
+        var (code, told) = await Stage.TryAsync("run", "backup");
 
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("restic unlock", told, StringComparison.Ordinal);
         Assert.Single(_repository.Files("locks"));
     }
 
