@@ -82,12 +82,12 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     {
         if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
         var began = request.Run.Started.ToUnixTimeSeconds() * 1_000_000_000;
-        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!), .. unseen.Where(file => file.IsFile && IsMail(file.Path))];
+        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!), .. unseen.Where(file => file.IsFile && Maildir.IsMail(file.Path))];
         try
         {
             // A watcher reports the new names to the run after this one.
-            var isAnywhere = request.Scope.IsAll && await files.Where(file => !IsMail(file.Path)).ToAsyncEnumerable().AnyAsync(MayHaveMovedAsync, cancellation);
-            var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
+            var isAnywhere = request.Scope.IsAll && await files.Where(file => !Maildir.IsMail(file.Path)).ToAsyncEnumerable().AnyAsync(MayHaveMovedAsync, cancellation);
+            var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => Maildir.IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
             var (contents, inodes) = (files.Select(file => (file.Size, file.Mtime)).ToHashSet(), files.Select(file => (file.Inode, file.Btime)).ToHashSet());
             // What was there when the run began belongs into its snapshot, whatever its size.
             return scope.Items is [] ? [] : await PlanAsync(request with { Scope = scope }, entry => entry.IsDirectory || contents.Contains((entry.Size, entry.Mtime))
@@ -100,8 +100,6 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         async ValueTask<bool> MayHaveMovedAsync(Entry file, CancellationToken token) =>
             (file.Btime == 0 ? file.Mtime : Math.Min(file.Mtime, file.Btime)) < began - (SettledSeconds * 1_000_000_000L)
             || await source.StatAsync(file.Path.Parent, token) is null;
-
-        static bool IsMail(TreePath path) => path.Depth > 1 && (path.Parent.Name.SequenceEqual("new"u8) || path.Parent.Name.SequenceEqual("cur"u8));
     }
 
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(

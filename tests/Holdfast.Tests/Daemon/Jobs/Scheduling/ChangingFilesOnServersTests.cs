@@ -142,6 +142,7 @@ public sealed class ChangingFilesOnServersTests
     [Theory]
     [InlineData("git/refs/topic", false)]
     [InlineData("git/refs/older", false)]
+    [InlineData("git/refs/new/feature", false)]
     [InlineData("git/refs/feature", true)]
     public void A_deleted_branch_goes_together_with_the_packed_references(string name, bool isDirectory)
     {
@@ -197,6 +198,7 @@ public sealed class ChangingFilesOnServersTests
 
         Assert.Equal(["d", "d/new", "d/old"], NamesOf(_files.Add(rename, Start.AddSeconds(30))));
         Assert.Equal(["e", "e/f"], NamesOf(_files.Add(Deleted("e/f"), Start.AddSeconds(30))));
+        Assert.Equal(["d/cur", "d/cur/mail"], NamesOf(_files.Add(Deleted("d/cur/mail"), Start.AddSeconds(30))));
     }
 
     [Fact]
