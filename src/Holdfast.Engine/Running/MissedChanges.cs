@@ -10,7 +10,7 @@ namespace Holdfast.Engine.Running;
 public sealed class MissedChanges
 {
     private const int MaxNames = 10_000;
-    private const int MaxHolds = 2;
+    private const int MaxHolds = 6;
     private List<MissedName> _names = [];
     private Dictionary<ScopeItem, int> _holds = [];
 

@@ -56,7 +56,7 @@ public sealed class ScopedSnapshotTests
         Tools.Run("sh", "-c", $"cd \"$0\" && {change}", lab.Source.Facts.Location);
 
         Assert.Equal(first, await RunAsync(Directories(reported), isBehind: true));
-        if (isBusy)
+        for (var held = 1; isBusy && held < 6; held++)
             Assert.Equal(first, await RunAsync(Directories("x"), isBehind: true));
         Assert.Equal(second, await RunAsync(Directories("b c"), isBusy));
         Assert.True(missed.IsEmpty);
