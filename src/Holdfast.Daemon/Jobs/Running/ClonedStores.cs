@@ -4,12 +4,12 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>
-/// A copy of a store has its identity, and so its records. They cannot tell of both if one job writes to the two, or if
-/// they are repositories, which have one index.
+/// A clone of a store has the same id, so both share one set of records. These become wrong if one job writes to both,
+/// or if they are repositories, which share one index.
 /// </summary>
 internal static class ClonedStores
 {
-    /// <summary>Refuses a destination that is a copy of another one. The one that was used first goes on.</summary>
+    /// <summary>Refuses a destination that is a clone of another destination. Whichever was used first is accepted.</summary>
     /// <exception cref="StoreException">It is such a copy.</exception>
     public static async Task CheckAsync(
         RunServices services,
@@ -41,7 +41,7 @@ internal static class ClonedStores
         }
     }
 
-    // Null if it is away. Clones that are used in turn are told apart by their last runs.
+    // Null if the store cannot be opened. Clones that are never connected together are distinguished by their last runs.
     private static async Task<string?> FindUuidAsync(RunServices services, string name, CancellationToken cancellation)
     {
         try
@@ -62,7 +62,7 @@ internal static class ClonedStores
             store.Name,
             TreePath.Root,
             StoreFault.Refused,
-            $"it is the store {other} or a copy of it, and one record cannot tell of both; give it an empty place instead. "
+            $"it is the store {other} or a copy of it, and the two would share their records; give it an empty place instead. "
                 + (
                     store.IsRepository
                         ? "For the earlier snapshots, use 'restic init --copy-chunker-params' and 'restic copy'"
