@@ -17,13 +17,14 @@ public static class ErrorText
         return problem;
     }
 
-    /// <summary>The cause on one line. An exception that only a fault of the program can cause is named as such, with the place in the code.</summary>
+    /// <summary>The cause on one line, with its remedy. An exception that only a fault of the program can cause is named as such, with the place in the code.</summary>
     public static string Of(Exception problem)
     {
         var cause = Cause(problem);
         var message = cause.Message.ReplaceLineEndings(" ").Trim();
         if (cause is OutOfMemoryException) return "not enough memory: close other programs, or raise the memory limit of Holdfast";
         if (cause is OperationCanceledException) return cause.InnerException is TimeoutException late ? Of(late) : "cancelled, or no response in time";
+        if (cause is IHasAdvice { Advice: { } advice }) return $"{message}; {advice}";
         if (IsOfSurroundings(cause)) return message;
         return $"internal error: {message} ({cause.GetType().Name}{(Place(cause) is { } place ? $" in {place}" : "")}); please report this line";
     }

@@ -11,7 +11,7 @@ namespace Holdfast.Daemon.Restoring;
 internal sealed partial class BackupSetup(ConfigSources sources, string before)
 {
     private readonly HoldfastConfig _present = ConfigLoader
-        .Load(before.Length == 0 ? sources with { IsAbsent = true } : sources with { Text = before })
+        .Load(sources with { Text = before, MayLackStores = true })
         .Required;
 
     private readonly NewSecrets _secrets = new(sources.StateDirectory);

@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Abstractions;
 
@@ -28,7 +29,7 @@ public enum StoreFault : byte
 }
 
 /// <summary>An error of a store. The message names the store, the entry and the cause.</summary>
-public class StoreException : IOException
+public class StoreException : IOException, IHasAdvice
 {
     /// <summary>Creates the exception.</summary>
     /// <param name="store">Name of the store.</param>
@@ -72,7 +73,7 @@ public class StoreException : IOException
         return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause) { PassesAt = other?.Until };
     }
 
-    /// <summary>What the user can do about it; null if there is nothing.</summary>
+    /// <inheritdoc/>
     public string? Advice { get; init; }
 
     /// <summary>When the cause may end by itself, as a lock does; null if that is unknown.</summary>

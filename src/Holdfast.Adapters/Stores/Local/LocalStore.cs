@@ -172,7 +172,8 @@ public sealed partial class LocalStore
     {
         var isDead = failure.Error is Errno.EIO or Errno.ENXIO or Errno.ENODEV or Errno.ENOTCONN or Errno.ENOMEDIUM or Errno.EUCLEAN;
         var remedy = isDead ? "; its disk fails, was unplugged, or the program that serves it has ended: unmount it, check it, and mount it again"
-            : failure.Error is Errno.ENOENT ? "; mount its disk, or create the directory if the store is new" : "";
+            : failure.Error is Errno.ENOENT ? "; mount its disk, or create the directory if the store is new"
+            : failure.Error is Errno.EACCES ? "; run Holdfast as its owner or as root" : "";
         return new StoreException(name, TreePath.Root, FaultOf(failure), $"{path}: {failure.Call}: {Errno.Describe(failure.Error)}{remedy}", failure)
         {
             IsMissing = isDead || failure.Error is Errno.ENOENT or Errno.ENOTDIR,

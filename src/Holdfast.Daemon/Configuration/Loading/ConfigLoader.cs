@@ -22,7 +22,7 @@ public static class ConfigLoader
         // What cannot be read at all says nothing about what is missing.
         else if (errors.Count > 0) return new ConfigResult(null, errors, warnings);
 
-        if (sources.IsAbsent) settings.Break("stores");
+        if (sources.MayLackStores) settings.Break("stores");
         var overrides = new Overrides(settings, errors, warnings);
         overrides.Environment(sources.Environment, outside, top);
         overrides.Flags(sources.Flags, outside, top);
@@ -44,7 +44,6 @@ public static class ConfigLoader
 
     private static string? Text(ConfigSources sources, string file, List<ConfigError> errors)
     {
-        if (sources.IsAbsent) return "";
         if (sources.Text is not null) return sources.Text;
         if (ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, file, "", new Origin(OriginKind.File, sources.File), errors) is not { } bytes) return null;
         var (text, invalid) = TextDecoder.Decode(bytes);

@@ -11,8 +11,8 @@ public sealed record ConfigSources
     /// <summary>Text of the file when it is already at hand; null to read <see cref="File"/>.</summary>
     public string? Text { get; init; }
 
-    /// <summary>Whether there is no file yet. The configuration then has no stores, which a file must have.</summary>
-    public bool IsAbsent { get; init; }
+    /// <summary>Whether it is still to get its first store, which a configuration otherwise must have.</summary>
+    public bool MayLackStores { get; init; }
 
     /// <summary>Values from the command line, by path of the field: <c>log-file</c>, <c>jobs.mirror.every</c>. Lists are parted by commas.</summary>
     public IReadOnlyDictionary<string, string> Flags { get; init; } = new Dictionary<string, string>();

@@ -45,7 +45,7 @@ internal sealed class SettingsFile(ConfigSources sources)
 
     /// <summary>What holds while there is no file: defaults, environment and flags, without stores and jobs.</summary>
     /// <exception cref="ConfigException">Environment or flags have errors.</exception>
-    public HoldfastConfig LoadEmpty() => ConfigLoader.Load(sources with { IsAbsent = true }).Required;
+    public HoldfastConfig LoadEmpty() => ConfigLoader.Load(sources with { Text = "", MayLackStores = true }).Required;
 
     /// <summary>Loads a text in the place of the file.</summary>
     public ConfigResult Check(string text) => ConfigLoader.Load(sources with { Text = text });

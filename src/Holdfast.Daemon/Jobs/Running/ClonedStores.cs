@@ -62,14 +62,16 @@ internal static class ClonedStores
             store.Name,
             TreePath.Root,
             StoreFault.Refused,
-            $"it is the store {other} or a copy of it, and the two would share their records; give it an empty place instead. "
+            $"it is the store {other} or a copy of it, and the two would share their records"
+        )
+        {
+            IsPermanent = true,
+            Advice =
+                "give it an empty place instead. "
                 + (
                     store.IsRepository
                         ? "For the earlier snapshots, use 'restic init --copy-chunker-params' and 'restic copy'"
                         : "A copy that is not encrypted becomes a store of its own if you delete its .holdfast"
-                )
-        )
-        {
-            IsPermanent = true,
+                ),
         };
 }
