@@ -141,7 +141,9 @@ internal sealed class FileSearch(Gate reader, FileQuery query)
             // The files of a directory are found by its name, too.
             if (row.IsDirectory || new ContentPlaces(connection, leg.Uuid).Find(row).Count == 0)
                 return null;
-            deleted = SnapshotRows.From(connection, leg.Id, state.Until)?.Time;
+            // If that snapshot was forgotten, the file was there at least until the first one that was.
+            var next = SnapshotRows.From(connection, leg.Id, state.Until);
+            deleted = next is { Gap: { } gap } && next.Number > state.Until ? gap.Time : next?.Time;
         }
         var modified = TimeOf(row.AsSaved().Mtime);
         return new FoundFile(CursorOf(leg.Id, key), leg.Job, leg.Store, row.Path, row.Kind, row.Size, modified, null)

@@ -55,8 +55,11 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
 
     private static DateTimeOffset? CopiedAt(Connection connection, KnownStore store)
     {
+        // A backup asks about these after it has saved everything.
+        const RunReasons Saved = RunReasons.Overwritten | RunReasons.MaxDelete | RunReasons.NotRestored;
+        var isComplete = $"(state = 'succeeded' OR (state = 'refused' AND kind = 'backup' AND failed + changed = 0 AND reasons <> 0 AND reasons & ~{(int)Saved} = 0))";
         var row = connection.Prepare(
-            "SELECT started FROM runs WHERE destination = ?1 AND destination_uuid = ?2 AND state = 'succeeded' AND was_full = 1 AND trigger <> 'plan' AND kind IN ('mirror', 'copy', 'backup', 'archive') ORDER BY number DESC LIMIT 1")
+            $"SELECT started FROM runs WHERE destination = ?1 AND destination_uuid = ?2 AND {isComplete} AND was_full = 1 AND trigger <> 'plan' AND kind IN ('mirror', 'copy', 'backup', 'archive') ORDER BY number DESC LIMIT 1")
             .Bind(1, store.Name).Bind(2, store.Uuid);
         if (!row.Step()) return null;
         var copied = row.Moment(0);

@@ -35,6 +35,23 @@ public sealed class FindAndUsageTests : IDisposable
     }
 
     [Fact]
+    public async Task Find_keeps_the_day_of_a_deletion_after_its_snapshot_was_forgotten()
+    {
+        _backup.Configure("keep: { days: 3, monthly: 3, deleted: 5d }");
+        _backup.Write("data/gone", "1");
+        for (var day = 0; day < 20; day++)
+        {
+            _backup.Write("data/diary", $"day {day}");
+            await _backup.DayAsync();
+            File.Delete(_backup.Place("data/gone"));
+        }
+
+        var found = Assert.Single(BackupFixture.Rows(await _backup.RunAsync(ExitCode.Done, "find", "gone", "--json")));
+
+        Assert.Equal(new DateTime(2026, 11, 2), found.GetProperty("deleted").GetDateTimeOffset().UtcDateTime.Date);
+    }
+
+    [Fact]
     [Trait("lane", "long")]
     public async Task Names_and_sizes_stay_right_while_files_are_added_between_others_and_after_the_state_is_lost()
     {

@@ -103,6 +103,22 @@ public sealed class DisksInTurnTests : IAsyncDisposable
         Assert.Equal(RunState.Succeeded, (await _lab.Engine.ApplyPlanAsync(Request(_first) with { Run = planned }, Cancellation)).State);
     }
 
+    [Theory]
+    [InlineData("backup", RunReasons.MaxDelete, true)]
+    [InlineData("backup", RunReasons.EmptySource, false)]
+    [InlineData("mirror", RunReasons.MaxDelete, false)]
+    public async Task A_run_that_needs_approval_dates_the_copy_if_it_has_saved_everything(string kind, RunReasons reasons, bool counts)
+    {
+        await _lab.BuildAsync(_lab.Source, "a = one");
+        var first = await RunAsync(_first);
+        var asking = first with { Id = "later", Kind = kind, State = RunState.Refused, Reasons = reasons, Started = first.Started.AddDays(6) };
+        await _lab.State.Runs.BeginAsync(asking, Cancellation);
+
+        var disk = Assert.Single(await _lab.State.Stores.DisksAsync("destination", Cancellation));
+
+        Assert.Equal((counts ? asking : first).Started, disk.CopiedAt);
+    }
+
     [Fact]
     public async Task It_is_known_which_disk_is_connected_and_how_old_the_copy_on_each_is()
     {
