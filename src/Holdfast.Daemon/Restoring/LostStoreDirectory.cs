@@ -12,9 +12,9 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
 {
     private readonly string _path;
     private readonly IStateDb _state;
-    private readonly KnownStore _known;
+    private readonly KnownStore? _known;
 
-    private LostStoreDirectory(string path, IStateDb state, KnownStore known) => (_path, _state, _known) = (path, state, known);
+    private LostStoreDirectory(string path, IStateDb state, KnownStore? known) => (_path, _state, _known) = (path, state, known);
 
     /// <summary>Creates the directory of a store if it is gone.</summary>
     /// <returns>The directory; null if it is there, or the store has none.</returns>
@@ -26,16 +26,18 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
         var isPlaceholder = resolved.Exists && HostAbilities.IsPlaceholder(resolved.Path);
         if ((resolved.Exists && !isPlaceholder) || resolved.Trouble is not null) return null;
         var known = (await state.Stores.ListAsync(cancellation)).Where(store => store.Name == name).MaxBy(store => store.SeenAt);
+        var copies = await RecordedTree.CopiesAsync(state, name, cancellation);
         var parent = resolved.Path;
         while (!Directory.Exists(parent)) parent = Path.GetDirectoryName(parent)!;
         await using (var above = await stores.OpenDirectoryAsync(parent, writable: false, cancellation))
         {
             // The place of a lost subvolume is on the right disk, although its id is another one.
-            if (known is null || (!isPlaceholder && known.FileSystemId != above.Facts.FileSystemId))
+            // A source whose copies are known, and whose file system is not, was forgotten on purpose.
+            if (known is null ? copies.Count == 0 : !isPlaceholder && known.FileSystemId != above.Facts.FileSystemId)
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, $"{configured} does not exist, and may be on a file system that is not mounted. If the directory is lost, create it and repeat the restore: mkdir -p {ShellWord.Of(resolved.Path)}");
         }
         if (isPlaceholder) Directory.Delete(resolved.Path);
-        var saved = await SavedTree.OpenAsync(state, name, await RecordedTree.CopiesAsync(state, name, cancellation), null, cancellation);
+        var saved = await SavedTree.OpenAsync(state, name, copies, null, cancellation);
         new OuterDirectories(await RecordedNames.ReadAsync(state, saved, cancellation)).Create(resolved.Path, keepsNumbers: false);
         // Closed to others until it has its own mode again.
         PrivateTree.Make(Path.GetDirectoryName(resolved.Path)!, Path.GetFileName(resolved.Path));
@@ -48,6 +50,6 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
     {
         if (Directory.EnumerateFileSystemEntries(_path).Any(entry => Path.GetFileName(entry) != ".holdfast")) return;
         PrivateTree.Remove(Path.GetDirectoryName(_path)!, Path.GetFileName(_path));
-        await _state.Stores.SaveAsync(_known, CancellationToken.None);
+        if (_known is not null) await _state.Stores.SaveAsync(_known, CancellationToken.None);
     }
 }

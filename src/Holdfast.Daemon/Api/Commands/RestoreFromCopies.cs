@@ -167,6 +167,11 @@ internal sealed class RestoreFromCopies(
                 }
                 repeats = 0;
             }
+            // No other copy helps if the source cannot be written.
+            catch (StoreException e) when (request.KeepsPath && e.Store != copy.Store && IsSource(e.Store))
+            {
+                throw;
+            }
             catch (Exception e) when (mayFail && e is StoreException or RestoreException)
             {
                 // If the server's versions do not help, the first error is the one to report.
@@ -206,6 +211,9 @@ internal sealed class RestoreFromCopies(
             await report(version);
         return ExitCode.Failed;
     }
+
+    private bool IsSource(string store) =>
+        services.Config.FindStore(store) is not null && !services.Config.IsDestination(store);
 
     private (TreePath Top, string Location)? SourceOf(RestoreRequest request)
     {
