@@ -39,6 +39,14 @@ internal sealed class OpenDestination(IStateDb state, RunRequest request, SyncPa
     /// <summary>The warning about a destination in which users can reach their copies; null for any other.</summary>
     public async Task<Finding?> CheckAsync(CancellationToken cancellation)
     {
+        if (pair is not null && IsReadableByAll())
+            return new Finding(
+                Finding.OpenAccess,
+                Severity.Warning,
+                TreePath.Root,
+                $"{_store.Facts.Location} cannot store permissions, so every user can read all copies, also those of private files",
+                "mount it with umask=077, encrypt the backup, or acknowledge this"
+            );
         if (pair is null || await FindOpenTopAsync(cancellation) is not { } top)
             return null;
         var recorded = await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
@@ -56,6 +64,16 @@ internal sealed class OpenDestination(IStateDb state, RunRequest request, SyncPa
             $"{remedy}, or acknowledge this"
         );
     }
+
+    // As on exFAT, where the options of the mount give all entries one mode.
+    private bool IsReadableByAll() =>
+        request is { KeepsVersions: true, IsOfJob: true, Source.Facts.Fidelity.Mode: true }
+        && !_store.Facts.Fidelity.Mode
+        && _store.GetCapability<IEncryptedStore>() is null
+        && _store.GetCapability<IAccountStore>() is { } machine
+        && machine
+            .DirectoriesAbove($"{_store.Facts.Location}/.holdfast")
+            .All(one => (one.Access.Mode & (int)UnixFileMode.OtherExecute) != 0);
 
     private async ValueTask<Entry?> FindOpenTopAsync(CancellationToken cancellation)
     {

@@ -42,6 +42,24 @@ public sealed class DiskTests : IDisposable
     }
 
     [Fact]
+    public void A_backup_warns_while_all_users_can_read_such_a_disk()
+    {
+        using var disk = new MountedDisk("exfat");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; echo secret > key; chmod 600 key", Source);
+
+        Assert.Contains("every user can read", FindingsWith("755"), StringComparison.Ordinal);
+        Assert.DoesNotContain("every user can read", FindingsWith("700"), StringComparison.Ordinal);
+
+        string FindingsWith(string mode)
+        {
+            Shell.Run("chmod \"$2\" \"$(dirname \"$1\")\"", disk.Path, mode);
+            Assert.Equal("", Run("run", "backup"));
+            return Shell.Try("\"$1\" findings --config \"$2\" --state \"$3\"", CliFixture.Executable, Config, State).Output;
+        }
+    }
+
+    [Fact]
     public void A_restore_to_such_a_disk_says_what_is_lost()
     {
         using var disk = new MountedDisk("exfat");
