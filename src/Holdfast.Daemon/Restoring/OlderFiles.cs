@@ -14,6 +14,7 @@ internal sealed class OlderFiles
     // Without the entries that are as the snapshot has them.
     private readonly Dictionary<(TreePath Path, bool IsDirectory), (EntryAge Age, Stamp Seen)> _others = [];
     private readonly HashSet<TreePath> _aboveNewer = [];
+    private readonly HashSet<TreePath> _installed = [];
     private readonly List<Finding> _findings = [];
     private long _unnamed;
 
@@ -31,7 +32,7 @@ internal sealed class OlderFiles
         var snapshots = tree
             .Parts.Where(part => part.Found is not null)
             .Select(part => (part.Copy.Pair, part.Found!.Snapshot));
-        var states = new OlderStates(state, to, [.. snapshots]);
+        var (states, installed) = (new OlderStates(state, to, [.. snapshots]), new InstalledFiles());
         var entries = SortedStreams
             .JoinAsync(
                 past.ListAsync(listing, cancellation),
@@ -49,9 +50,15 @@ internal sealed class OlderFiles
                 // On a server each comparison is a download.
                 IsInDoubt: to.GetCapability<IRemoteStore>() is null
             ));
-            foreach (var ((saved, there), (_, age)) in some.Zip(await states.CompareAsync([.. compared], cancellation)))
+            foreach (
+                var ((saved, there), (one, age)) in some.Zip(await states.CompareAsync([.. compared], cancellation))
+            )
+            {
+                installed.Add(one, age);
                 found.Add(there!, saved, age == EntryAge.Same ? AgeOfSame(there!, saved!, to.Facts.Fidelity) : age);
+            }
         }
+        found._installed.UnionWith(installed.All.Select(one => one.Entry.Path));
         return found;
     }
 
@@ -79,7 +86,15 @@ internal sealed class OlderFiles
         var age = there.IsDirectory || found.Seen == Stamp.Of(there) ? found.Age : EntryAge.Newer;
         if (change.Source is null && there.IsDirectory)
             return age == EntryAge.Older && !_aboveNewer.Contains(there.Path);
-        if (age == EntryAge.Newer)
+        if (_installed.Contains(there.Path))
+            Name(
+                there,
+                "it is not the saved file, and was there before any saved one; to replace it, restore it with --force",
+                Finding.Conflict
+            );
+        else if (age == EntryAge.HalfRenamed)
+            Name(there, "kept: an interrupted run has saved only a part of its directory under a new name");
+        else if (age == EntryAge.Newer)
             Name(
                 there,
                 change.Source is null
@@ -101,7 +116,7 @@ internal sealed class OlderFiles
                 there,
                 "replaced and moved to the trash: no snapshot has it like this, but its time is before that of the saved file"
             );
-        return age is not (EntryAge.Newer or EntryAge.Stricter or EntryAge.Undated);
+        return age is EntryAge.Older or EntryAge.EarlierTime;
     }
 
     /// <summary>What is to be said about the entries that match no recorded state.</summary>
@@ -130,14 +145,15 @@ internal sealed class OlderFiles
         if (age == EntryAge.Same || saved is { IsDirectory: true, Saved: null })
             return;
         _others[(there.Path, there.IsDirectory)] = (age, Stamp.Of(there));
-        if (age == EntryAge.Newer && saved is null)
+        if (age is EntryAge.Newer or EntryAge.HalfRenamed && saved is null)
             _aboveNewer.UnionWith(there.Path.Parent.AndAbove());
     }
 
-    private void Name(Entry there, string message)
+    private void Name(Entry there, string message, string code = SnapshotFindings.Note)
     {
-        if (_findings.Count < MaxNamed)
-            _findings.Add(new Finding(SnapshotFindings.Note, Severity.Info, there.Path, message));
+        var severity = code == SnapshotFindings.Note ? Severity.Info : Severity.Warning;
+        if (_findings.Count < MaxNamed || (severity == Severity.Warning && _findings.Count < 2 * MaxNamed))
+            _findings.Add(new Finding(code, severity, there.Path, message));
         else
             _unnamed++;
     }

@@ -84,6 +84,9 @@ public sealed record PlanFacts
 /// <param name="HasOlderDirectories">Whether a directory has an earlier time, or a deleted entry is back.</param>
 public sealed record FirstRunFacts(string Restore, long Lacking, long Older, bool HasOlderDirectories)
 {
+    /// <summary>A sentence about what that restore leaves as it is; empty for nothing.</summary>
+    public string Limit { get; init; } = "";
+
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
@@ -234,7 +237,7 @@ public static class PlanGuard
             older > 0 ? $"has an older state of {HumanFormat.Of(older, "file")}" : null,
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
-            + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
+            + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. {plan.FirstRun.Limit}"
             + (plan.FirstRun.MassChange is { } run
                 ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run and that one. Only if that change was intended, run: {command}"
                 : $"If these are your own changes, approve the run. To get them back, run: {command}");

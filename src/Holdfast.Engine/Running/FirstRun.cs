@@ -26,8 +26,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _writtenSince = [];
     private readonly HashSet<TreePath> _missingDirectories = [];
     private readonly HashSet<TreePath> _newDirectories = [];
-    private readonly List<(BaselineEntry Saved, long Born)> _shrunk = [];
-    private long? _firstRestored;
+    private readonly InstalledFiles _installed = new();
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
     private long _lackingWithoutCopy;
@@ -62,17 +61,17 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
-        // What an installation has made before the restore was in its way, and is no later state of the saved file.
-        foreach (var (saved, _) in _shrunk.Where(IsOfInstallation))
-        {
-            _older[saved.Path] = saved;
-            _writtenSince.Add(saved.Path);
-        }
+        var installed = _installed.All.ToDictionary(file => file.Path, file => file.Wanted!);
         vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
-        if (_lacking.Count + _older.Count + _undeleted.Count > 0)
-            await DismissRestoredAsync(cancellation);
+        if (_lacking.Count + _older.Count + _undeleted.Count + installed.Count > 0)
+            await DismissRestoredAsync(installed, cancellation);
+        foreach (var (name, saved) in installed)
+        {
+            _older[name] = saved;
+            _writtenSince.Add(name);
+        }
         var renamed = _lacking.Count > 0 ? await FindRenamedAsync(plan, cancellation) : [];
         var lacking = _lacking.Count - renamed.Count;
         // Moving a file back to an earlier name changes both directories. A copy of that time has older ones.
@@ -103,13 +102,16 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 : request.Destination.Facts.Name;
         var path = SourceList.Is(source) ? $"'{source}:.'" : $"{source}:.";
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
-        if (_writtenSince.Overlaps(_older.Keys))
-            restore += "; those that may have been written since need --force, see: holdfast findings";
-        else if (_hasStricter)
-            restore += "; it keeps access that is stricter than the saved one, so approve the run if only that is left";
+        var limit =
+            _writtenSince.Overlaps(_older.Keys)
+                ? "Files that may have been written since need --force, see: holdfast findings. "
+            : _hasStricter
+                ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
+            : "";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
+            Limit = limit,
             Unprivileged = _unprivileged,
             MassChange = (
                 await Questions.FindMassChangeAsync(state, pair.Job, request.Destination.Facts, cancellation)
@@ -128,9 +130,6 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         };
     }
 
-    private bool IsOfInstallation((BaselineEntry Saved, long Born) file) =>
-        _firstRestored is { } restored ? file.Born < restored : _newDirectories.Contains(file.Saved.Path.Parent);
-
     private async Task CollectAsync(Operation[] operations, OlderStates states, CancellationToken cancellation)
     {
         foreach (var operation in operations)
@@ -139,7 +138,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _missingDirectories.Add(operation.Path);
             if (
                 operation is { Source: { IsDirectory: true } directory, Baseline: { } known }
-                && IsAnother(directory, known)
+                && InstalledFiles.IsAnother(directory, known)
             )
                 _newDirectories.Add(operation.Path);
             if (operation is not { Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row })
@@ -170,17 +169,12 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             saved[(entry.Path, entry.IsDirectory)].FirstOrDefault(),
             replaced.Contains(entry.Path)
         ));
-        foreach (var ((entry, path, wanted, _), age) in await states.CompareAsync(compared, cancellation))
+        foreach (var (one, age) in await states.CompareAsync(compared, cancellation))
         {
+            var (entry, path, wanted, _) = one;
+            _installed.Add(one, age);
             if (entry.IsDirectory && wanted is not null)
                 _hasOlderDirectories |= OlderStates.HasEarlierTime(entry, wanted, _common);
-            if (entry is { IsFile: true, Btime: not 0 } && wanted is not null && IsAnother(entry, wanted))
-            {
-                if (age == EntryAge.Same)
-                    _firstRestored = Math.Min(_firstRestored ?? long.MaxValue, entry.Btime);
-                else if (age == EntryAge.Newer && entry.Size < wanted.Size / 2 && _shrunk.Count < MaxLacking)
-                    _shrunk.Add((wanted, entry.Btime));
-            }
             if (wanted is not null && (age == EntryAge.Undated || (age == EntryAge.Newer && _wereOlder.Contains(path))))
             {
                 _older[path] = wanted;
@@ -196,7 +190,10 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _unprivileged++;
                 continue;
             }
-            if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
+            if (
+                age is EntryAge.Same or EntryAge.Newer or EntryAge.HalfRenamed
+                || (entry.IsDirectory && age == EntryAge.EarlierTime)
+            )
                 continue;
             _hasStricter |= age == EntryAge.Stricter;
             // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.
@@ -211,9 +208,6 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _older[path] = wanted;
         }
     }
-
-    private static bool IsAnother(Entry entry, BaselineEntry saved) =>
-        entry.Inode != saved.Source.Inode || (saved.Btime != 0 && entry.Btime != saved.Btime);
 
     // A restore withholds them without root, or if it cannot trust the catalog.
     private async ValueTask<bool> LacksPrivilegesAsync(Entry entry, BaselineEntry saved, CancellationToken cancellation)
@@ -263,7 +257,10 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         && file.Ctime >= saved.Ctime;
 
     // Whatever happened to a file after it was restored is a change of the source.
-    private async Task DismissRestoredAsync(CancellationToken cancellation)
+    private async Task DismissRestoredAsync(
+        Dictionary<TreePath, BaselineEntry> installed,
+        CancellationToken cancellation
+    )
     {
         var restores = await state.Runs.ListAsync(RestoreJob, MaxRestores, cancellation);
         // Each source of a list is restored by itself, and has a directory of its name here.
@@ -285,6 +282,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 var path = SourceList.Join(top, outcome.Operation.Path);
                 Dismiss(_lacking, path, file, outcome.Hash);
                 Dismiss(_older, path, file, outcome.Hash);
+                if (outcome.Operation.Kind is OperationKind.Create or OperationKind.Replace)
+                    installed.Remove(path);
                 // A restore without a snapshot returns deleted files too, but no directory of an earlier time.
                 if (run.Source == request.Destination.Facts.Name && !_hasOlderDirectories)
                     _undeleted.Remove(path);

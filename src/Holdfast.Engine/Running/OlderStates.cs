@@ -26,6 +26,9 @@ public enum EntryAge
     /// <summary>It is another file with the saved size and time, and an unknown content. That can be older or newer.</summary>
     Undated,
 
+    /// <summary>An interrupted run has saved it under the new name of its directory, and others under the old one.</summary>
+    HalfRenamed,
+
     /// <summary>It is newer work.</summary>
     Newer,
 }
@@ -51,6 +54,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
     private readonly Fidelity _kept = source.Facts.Fidelity;
     private readonly RunProgress _progress = new();
     private readonly Dictionary<AccountId, AccountId> _present = [];
+    private readonly Dictionary<(TreePath From, TreePath To), bool> _isHalfRenamed = [];
     private ImmutableDictionary<AccountId, string>? _names;
 
     /// <summary>The age of each of some entries.</summary>
@@ -92,11 +96,13 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
                 );
         foreach (var one in entries)
         {
-            var earlier =
-                isDoubtful && one.Wanted is null
-                    ? await states[one.Path].ToAsyncEnumerable().Where(IsRenamedAsync).ToListAsync(cancellation)
-                    : states[one.Path];
-            ages.Add((one, await CompareAsync(one, earlier, cancellation)));
+            var age = await CompareAsync(one, states[one.Path], cancellation);
+            if (isDoubtful && one.Wanted is null && age == EntryAge.Older)
+                age = await AgeOfMissingAsync(
+                    states[one.Path].Where(row => IsAsSaved(one.Entry, row, _kept)),
+                    cancellation
+                );
+            ages.Add((one, age));
         }
         return ages;
     }
@@ -109,12 +115,32 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
     internal static bool HasEarlierTime(Entry entry, BaselineEntry row, Fidelity common) =>
         entry.Mtime < row.Source.Mtime && !common.SameMtime(entry.Mtime, row.Source.Mtime);
 
-    private async ValueTask<bool> IsRenamedAsync(BaselineEntry row, CancellationToken cancellation) =>
-        row.Kind == EntryKind.File
-        && snapshots is [(var pair, { IsDoubtful: false })]
-        && (await state.Snapshots.FindPlacesAsync(pair, row, cancellation)).Any(place =>
-            place.Path != row.Path && place.Copy is { GoneAt: 0 }
-        );
+    // An entry that such a snapshot lacks is older only if its rename is complete there.
+    private async ValueTask<EntryAge> AgeOfMissingAsync(IEnumerable<BaselineEntry> rows, CancellationToken cancellation)
+    {
+        if (snapshots is not [(var pair, { IsDoubtful: false } at)])
+            return EntryAge.Newer;
+        foreach (var row in rows.Where(row => row.Kind == EntryKind.File))
+        {
+            var places = await state.Snapshots.FindPlacesAsync(pair, row, cancellation);
+            if (places.FirstOrDefault(place => place.Path != row.Path && place.Copy is { GoneAt: 0 }) is not { } later)
+                continue;
+            var (from, to) = (row.Path, later.Path);
+            while (from.Depth > 1 && to.Depth > 1 && from.Name.SequenceEqual(to.Name))
+                (from, to) = (from.Parent, to.Parent);
+            if (!_isHalfRenamed.TryGetValue((from, to), out var isHalf))
+                _isHalfRenamed[(from, to)] = isHalf = from != row.Path && await IsHalfRenamedAsync(from, to);
+            return isHalf ? EntryAge.HalfRenamed : EntryAge.Older;
+        }
+        return EntryAge.Newer;
+
+        async Task<bool> IsHalfRenamedAsync(TreePath from, TreePath to) =>
+            !await Read(to, at.Number - 1, deep: false).AnyAsync(one => one.Row.Path == to, cancellation)
+            && await Read(from, at.Number, deep: true).AnyAsync(one => !one.Row.IsDirectory, cancellation);
+
+        IAsyncEnumerable<SavedState> Read(TreePath path, long snapshot, bool deep) =>
+            state.Snapshots.ReadAsync(pair, snapshot, Scope.Of([new ScopeItem(path, deep)]), cancellation);
+    }
 
     private async ValueTask<EntryAge> CompareAsync(
         ComparedEntry compared,

@@ -44,6 +44,17 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal("a", Read("home/photos/a.jpg"));
     }
 
+    [Fact]
+    public async Task A_configuration_without_stores_gets_its_first_ones()
+    {
+        Write(Config, "timezone: UTC\n");
+
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+
+        Assert.StartsWith("timezone: UTC\n", Read(Config), StringComparison.Ordinal);
+        Assert.Equal("a", Read("mnt/disk/photos/a.jpg"));
+    }
+
     [Theory]
     [InlineData("Müller")]
     [InlineData("Mu\u0308ller")]
@@ -137,6 +148,28 @@ public sealed class BackupCommandTests : IDisposable
         var answer = await RunAsync("backup", "photos", "letters", "../mnt/disk");
 
         Assert.Equal((3, 1000), (answer.ExitCode, Read("mnt/disk/letters/b.txt").Length));
+    }
+
+    [Fact]
+    public async Task An_update_does_not_take_the_key_of_a_new_installation_for_newer_work()
+    {
+        Write("home/photos/b.jpg", "b");
+        Write("home/photos/c.jpg", "c");
+        Write("home/photos/key", "old");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        LoseSettings();
+        Directory.Move(At("home/photos"), At("home/burnt"));
+        Write("home/photos/key", "fresh");
+        await RunAsync("backup", "photos", "../mnt/disk");
+
+        var update = await RunAsync("restore", "photos", "--update");
+        var run = await RunAsync("run");
+
+        Assert.Equal((1, 3, "old"), (update.ExitCode, run.ExitCode, Read("mnt/disk/photos/key")));
+        Assert.Contains("key: it is not the saved file", update.Output + update.Error, StringComparison.Ordinal);
+        await SucceedAsync("restore", "photos/key", "--force");
+        await SucceedAsync("run");
+        Assert.Equal("old", Read("home/photos/key"));
     }
 
     [Fact]
@@ -332,8 +365,7 @@ public sealed class BackupCommandTests : IDisposable
 
         await RunAsync("backup", "photos", "../mnt/disk");
         await SucceedAsync("stores", "take-over", "disk");
-        var run = BackupFixture.Rows((await RunAsync("run", "--json")).Output)[0];
-        await SucceedAsync("approve", $"{run.GetProperty("id")}");
+        await SucceedAsync("run");
 
         Assert.DoesNotContain("filters", Read(Config), StringComparison.Ordinal);
         Assert.Equal("1", Read("mnt/disk/photos/raw/1"));

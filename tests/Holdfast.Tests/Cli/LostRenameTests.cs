@@ -178,6 +178,34 @@ public sealed class LostRenameTests : IDisposable
         Assert.Equal(truth, _stage.Tree("data"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_update_keeps_a_directory_whole_of_which_it_had_renamed_only_a_part(bool isRenamed)
+    {
+        _stage.Write("data/letter", "draft");
+        _stage.Write("data/src/p/head", "one");
+        _stage.Write("data/src/p/objects", "three");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/letter", "final text");
+        Directory.CreateDirectory(_stage.Place("data/code/p"));
+        foreach (var name in isRenamed ? new[] { "head", "objects" } : ["head"])
+            File.Move(_stage.Place("data/src/p", name), _stage.Place("data/code/p", name));
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        Directory.Delete(_stage.Place("data"), recursive: true);
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "restore", "--backup", "one", "--at", "1", "--in-place");
+        await _stage.RunAsync(ExitCode.Refused, "run", "backup");
+
+        await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "last", "--update");
+
+        Assert.Equal("final text", _stage.Read("data/letter"));
+        Assert.Equal(["p/head=one", "p/objects=three"], _stage.Tree(isRenamed ? "data/code" : "data/src"));
+        Assert.Equal(isRenamed ? [] : ["p/head=one"], _stage.Tree(isRenamed ? "data/src" : "data/code"));
+    }
+
     [Fact]
     public async Task A_file_that_only_it_saved_comes_back_with_a_warning_and_is_checked_for_damage()
     {
