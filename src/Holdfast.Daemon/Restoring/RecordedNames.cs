@@ -50,6 +50,10 @@ internal sealed class RecordedNames
     /// <summary>The location of each source of a list by its name, with those that have left the list. Otherwise empty.</summary>
     public IReadOnlyDictionary<string, string> Places => _places;
 
+    /// <summary>Each source with its directory in the tree.</summary>
+    public IEnumerable<(TreePath Top, string Location)> Sources =>
+        _places.Select(one => (TreePath.From(one.Key), one.Value)).DefaultIfEmpty((TreePath.Root, Location));
+
     /// <summary>Its location, names and the directories above it; null if they are not recorded.</summary>
     public RecordedSource? Top { get; private set; }
 
@@ -131,13 +135,13 @@ internal sealed class RecordedNames
     /// <summary>The path that a directory of the source's machine has in the tree; null if no source had it.</summary>
     public TreePath? PathOf(string directory)
     {
-        var sources = _places.Select(one => (Top: TreePath.From(one.Key), Location: one.Value));
+        var present = SourceList.StoresOf(Top?.List);
         foreach (
-            var (top, location) in sources
-                .DefaultIfEmpty((Top: TreePath.Root, Location))
+            var (top, location) in Sources
                 .SelectMany(one => new[] { one with { Location = TargetOf(one.Location) }, one })
                 .Reverse()
-                .OrderByDescending(one => one.Location.Length)
+                // A source that has left may have given way to one around it.
+                .OrderByDescending(one => (present.Contains($"{one.Top}"), one.Location.Length))
         )
         {
             if (location == directory)

@@ -162,6 +162,33 @@ internal static class SnapshotFindings
     public static string OfSubstitute(Snapshot snapshot, DateTimeOffset wanted) =>
         $"the snapshot of that time has expired; this is {NameOf(snapshot, wanted)}";
 
+    /// <summary>Names the last whole snapshot before one that has expired, whose nearest versions may be later ones.</summary>
+    public static async Task<Finding[]> OfEarlierWholeAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStateDb state,
+        CancellationToken cancellation
+    )
+    {
+        const int Searched = 1000;
+        if (request is not { At: { } at, Limit: null } || tree.Parts is not [{ Found.Snapshot: var found } part])
+            return [];
+        var earlier = await state.Snapshots.ListAsync(part.Copy.Pair, found.Number, Searched, cancellation);
+        return
+            earlier.FirstOrDefault(one => one is { IsComplete: true, IsExpired: false, IsDoubtful: false }) is { } whole
+            ?
+            [
+                new Finding(
+                    Note,
+                    Severity.Info,
+                    request.Path,
+                    $"{NameOf(whole, at)} is the last whole one before that",
+                    $"restore it with --at {whole.Run}"
+                ),
+            ]
+            : [];
+    }
+
     private static string NameOf(Snapshot snapshot, DateTimeOffset wanted) =>
         $"snapshot {snapshot.Number} of {snapshot.Time.ToOffset(wanted.Offset):yyyy-MM-dd HH:mm:ss zzz}";
 

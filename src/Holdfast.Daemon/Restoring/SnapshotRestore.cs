@@ -4,7 +4,6 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
@@ -67,7 +66,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         ArgumentNullException.ThrowIfNull(request);
         if (request.WantsLatest)
             request = await WithLatestAsync(request, from.Facts, cancellation);
-        request = await AsRecordedAsync(request, from.Facts, cancellation);
+        request = await new FormerPlaces(state, from.Facts).AsRecordedAsync(request, cancellation);
         var changed = new ConcurrentQueue<TreePath>();
         var getsAbove = request.KeepsPath || (request.IsWhole && (request.IsNewPlace || request.IsExact));
         var newer = await AbsentSnapshots.CheckAsync(
@@ -229,6 +228,12 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     : Array.Empty<Finding>(),
                 .. past.HasKeptAccess ? [KeptAccess(request)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
+                .. inexact.Any()
+                || saved.Tree.Parts.Any(part =>
+                    part.Found is { IsSubstitute: true } found && found.Snapshot.Time > request.At
+                )
+                    ? await SnapshotFindings.OfEarlierWholeAsync(saved.Tree, request, state, cancellation)
+                    : [],
                 .. others
                     .Take(MaxLeft)
                     .Select(one => new Finding(
@@ -336,57 +341,6 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         var latest = request.Of(new StoredSnapshot(newest.Copy, last).Moment);
         // A later time is that of a disk that is not connected. In a repository it may be of another source.
         return last.Time > request.At || store.IsRepository ? latest : latest with { At = request.At };
-    }
-
-    // A source has another directory in snapshots from before it joined a list, or got another name in one.
-    private async Task<RestoreRequest> AsRecordedAsync(
-        RestoreRequest request,
-        StoreFacts store,
-        CancellationToken cancellation
-    )
-    {
-        if (request.Source is not var (top, location))
-            return request;
-        var tree = await SavedTree.OpenAsync(state, store, request, cancellation);
-        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
-        if (
-            tree.Parts is [var only]
-            && Series.IsOfJob(only.Copy.Pair.Job)
-            && recorded.PathOf(location) is null
-            && await HadOtherDirectoryAsync(only, recorded, top, location, cancellation)
-        )
-            throw new RestoreException(
-                $"{request.Store} has no snapshot of {location} from that time: the job saved only {recorded.LocationOf(top)} then. "
-                    + $"To get that, run: holdfast restore {request.Store}:{(SourceList.Is(recorded.Location) ? $"{top}/." : ".")} --at SNAPSHOT --to DIR"
-            );
-        if (tree.Parts is not [var part] || recorded.PathOf(location) is not { } then || then == top)
-            return request;
-        return await new MovedSources(state, part.Copy).HasMovedAsync(tree, top, then, location, cancellation)
-            ? request
-            : request.As(request.Path.Rebase(top, then));
-    }
-
-    // Whether the top of a source stands for something else in a snapshot, and not for the same files in another place.
-    private async Task<bool> HadOtherDirectoryAsync(
-        SavedPart part,
-        RecordedNames recorded,
-        TreePath top,
-        string location,
-        CancellationToken cancellation
-    )
-    {
-        if (recorded.Location.Length == 0)
-            return false;
-        if (!top.IsRoot && !SourceList.Is(recorded.Location))
-            return true;
-        var then = recorded.LocationOf(top);
-        return then.StartsWith('/')
-            && OverlapValidator.Below(then, location) is { } inside
-            && (
-                (await TopRecorder.ReadMovesAsync(state, part.Copy.Pair, cancellation)).Any(move =>
-                    (move.From, move.To) == (top, SourceList.Join(top, inside))
-                ) || (Directory.Exists(then) && Directory.EnumerateFileSystemEntries(then).Any())
-            );
     }
 
     // A path with what is in it, the directories above it, and the other files of a database that it belongs to.

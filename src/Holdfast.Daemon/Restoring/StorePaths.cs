@@ -81,9 +81,18 @@ public sealed class StorePaths(HoldfastConfig config, IPathResolver paths)
 
     private StorePath? FindInStores(string absolute)
     {
+        var best = FindInStores(absolute, config.Stores);
+        // A store that no job uses any more may be a directory of a source now.
+        var isUnused = best is { Store: var name } && !config.Jobs.Any(job => job.Needs(name) || job.Sources.Contains(name));
+        var sources = config.Stores.Where(store => config.Jobs.Any(job => job.KindInfo.KeepsVersions && job.Sources.Contains(store.Name)));
+        return isUnused ? FindInStores(absolute, sources) ?? best : best;
+    }
+
+    private StorePath? FindInStores(string absolute, IEnumerable<StoreConfig> stores)
+    {
         StorePath? best = null;
         var depth = -1;
-        foreach (var store in config.Stores.Where(store => store.Path is not null))
+        foreach (var store in stores.Where(store => store.Path is not null))
         {
             foreach (var root in new[] { store.Path!, paths.Resolve(store.Path!).Path }.Select(path => path.TrimEnd('/')))
             {

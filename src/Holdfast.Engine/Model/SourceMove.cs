@@ -18,16 +18,23 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
         select new SourceMove(was.Top, one.Top, at);
 
     /// <summary>
-    /// The moves of sources whose location is now above or below the earlier one. They are none if the files went along.
+    /// The moves of sources that have given way to one above them, or are now saved from a directory below.
+    /// They are none if the files went along.
     /// </summary>
     public static IEnumerable<SourceMove> Nested(RecordedSource before, RecordedSource now, long at) =>
         from was in TopsOf(before)
-        join one in TopsOf(now) on was.Top equals one.Top
-        let isWider = Below(was.Location, one.Location) is not null
-        let inside = Below(was.Location, one.Location) ?? Below(one.Location, was.Location)
-        where inside is not null
-        let inner = SourceList.Join(one.Top, inside!.Value)
-        select isWider ? new SourceMove(one.Top, inner, at) : new SourceMove(inner, one.Top, at);
+        where !TopsOf(now).Any(one => one.Location == was.Location)
+        from one in TopsOf(now).OrderByDescending(one => one.Location.Length)
+        let isWider = IsInside(was.Location, one.Location)
+        where isWider || (was.Top == one.Top && IsInside(one.Location, was.Location))
+        let inner = SourceList.Join(
+            one.Top,
+            (Below(was.Location, one.Location) ?? Below(one.Location, was.Location))!.Value
+        )
+        select isWider ? new SourceMove(was.Top, inner, at) : new SourceMove(inner, one.Top, at);
+
+    /// <summary>Whether the location of a source is in a directory.</summary>
+    public static bool IsInside(string location, string directory) => Below(location, directory) is not null;
 
     /// <summary>Whether a deleted entry is of no source any more, although it lies in the directory that one has now.</summary>
     public static bool IsDisplaced(TreePath path, long goneAt, IReadOnlyList<SourceMove> moves) =>

@@ -72,6 +72,18 @@ public sealed class TopRecorder
             ?.Moves
         ?? [];
 
+    /// <summary>The sources of the record that have since given way to one above or below them.</summary>
+    public static async ValueTask<List<SourceMove>> FindNestedAsync(
+        IStateDb state,
+        SyncPair pair,
+        IStore source,
+        CancellationToken cancellation
+    ) =>
+        await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
+            is { Extra.Names: { } known }
+            ? await FindNestedAsync(state, pair, source, known, 0, cancellation)
+            : [];
+
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>
     /// <param name="announced">Rows that follow, and may be recorded by the recovery after a crash.</param>
@@ -157,23 +169,38 @@ public sealed class TopRecorder
         if ((known.Location, known.List) == (now.Location, now.List))
             return now;
         var at = Began.ToUnixTimeSeconds();
-        var nested = await SourceMove
-            .Nested(known, now, at)
-            .ToAsyncEnumerable()
-            .Where(HaveFilesStayedAsync)
-            .ToListAsync(cancellation);
-        return now with { Moves = [.. known.Moves, .. SourceMove.Between(known, now, at), .. nested] };
+        var nested = await FindNestedAsync(_state, _pair, _source, known, at, cancellation);
+        return now with
+        {
+            Moves =
+            [
+                .. known.Moves,
+                .. SourceMove.Between(known, now, at),
+                .. nested.Where(move => move.From != move.To),
+            ],
+        };
     }
 
-    // The inner directory has files: in the source if that is wider now, otherwise in the record.
-    private async ValueTask<bool> HaveFilesStayedAsync(SourceMove move, CancellationToken cancellation)
+    // Their inner directories have files, both in the record and in the source.
+    private static ValueTask<List<SourceMove>> FindNestedAsync(
+        IStateDb state,
+        SyncPair pair,
+        IStore source,
+        RecordedSource known,
+        long at,
+        CancellationToken cancellation
+    )
     {
-        if (!move.To.IsBelow(move.From))
-            return await _state
-                .Baselines.ReadAsync(_pair, Scope.Of([new ScopeItem(move.From, true)]), cancellation)
-                .AnyAsync(row => row is { IsDirectory: false, GoneAt: 0 }, cancellation);
-        var inner = new ListRequest(Scope.Of([new ScopeItem(move.To, true)]), FilterSet.Empty);
-        return await _source.ListAsync(inner, cancellation).AnyAsync(entry => !entry.IsDirectory, cancellation);
+        var now = known with { Location = source.Facts.Location, List = source.Facts.Name };
+        return SourceMove.Nested(known, now, at).ToAsyncEnumerable().Where(HaveStayedAsync).ToListAsync(cancellation);
+
+        async ValueTask<bool> HaveStayedAsync(SourceMove move, CancellationToken token) =>
+            await state
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(move.From, true)]), token)
+                .AnyAsync(row => row is { IsDirectory: false, GoneAt: 0 }, token)
+            && await source
+                .ListAsync(new ListRequest(Scope.Of([new ScopeItem(move.To, true)]), FilterSet.Empty), token)
+                .AnyAsync(entry => !entry.IsDirectory, token);
     }
 
     private ImmutableDictionary<string, string> ReadTargets() =>

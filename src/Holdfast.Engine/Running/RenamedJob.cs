@@ -42,14 +42,14 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
         var row = await state.Baselines.ReadAsync(copy.Pair, top, cancellation).FirstOrDefaultAsync(cancellation);
         if (copy.Source == source.Facts.Name || row?.Extra?.Names?.Location == source.Facts.Location)
             return true;
-        if (SourceList.StoresOf(source.Facts.Location).Contains(row?.Extra?.Names?.Location))
+        var (places, former) = (SourceList.StoresOf(source.Facts.Location), row?.Extra?.Names?.Location ?? "");
+        if (
+            places.Contains(former)
+            || SourceList.StoresOf(former).Any(was => places.Any(now => SourceMove.IsInside(was, now)))
+        )
             return true;
         // After a loss, the sources of a list often come back one by one.
-        if (
-            SourcesOf(copy.Source, row?.Extra?.Names?.Location)
-                .Intersect(SourcesOf(source.Facts.Name, source.Facts.Location))
-                .Any()
-        )
+        if (SourcesOf(copy.Source, former).Intersect(SourcesOf(source.Facts.Name, source.Facts.Location)).Any())
             return true;
         var sample = await state
             .Baselines.ReadAsync(copy.Pair, Scope.All, cancellation)

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Engine.Scanning;
 
@@ -66,12 +67,20 @@ public static class MissingMounts
         var (missing, joined) = (changes.Missing, source.GetCapability<IJoinedStore>());
         var recorded = await state.Baselines.MountsAsync(pair, cancellation);
         var idOfSources = former is null ? null : await mounts.FileSystemAtAsync(former.Value, cancellation);
+        var nested = recorded.Count == 0 ? [] : await TopRecorder.FindNestedAsync(state, pair, source, cancellation);
         foreach (var known in recorded)
         {
+            // Another source has its files now.
+            if (nested.Exists(move => move.From == known.Path))
+            {
+                changes.Ended.Add(known.Path);
+                continue;
+            }
             // It was recorded before the job got further sources.
             var isMoved = former is not null
                 && !recorded.Any(one => one.FileSystem == idOfSources && one.Path.Bytes.SequenceEqual(known.Path.Top));
-            var path = isMoved ? former!.Value.Child(known.Path.Bytes) : known.Path;
+            var path = isMoved ? former!.Value.Child(known.Path.Bytes) : SourceMove.Follow(known.Path, nested);
+            isMoved |= path != known.Path;
             if (missing.Exists(above => path.IsBelow(above.Path)) || !filters.DecideFromRoot(path, true).Included)
                 continue;
             if (joined is not null && path.Depth == 1)

@@ -209,18 +209,21 @@ public sealed class ChangedSourcesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "data/in", "[data, two]", true)]
-    [InlineData("", "data", "[data]", false)]
-    [InlineData(Repository, "data/in", "[data, two]", true)]
-    [InlineData(Repository, "data", "[data]", false)]
+    [InlineData("", "data/in", "data/in", "[data, two]", true)]
+    [InlineData("", "data/in", "data", "[data]", true)]
+    [InlineData("", "data", "data/in", "[data]", false)]
+    [InlineData(Repository, "data/in", "data/in", "[data, two]", true)]
+    [InlineData(Repository, "data/in", "data", "[data]", true)]
+    [InlineData(Repository, "data", "data/in", "[data]", false)]
     public async Task A_purge_reaches_what_the_job_of_a_lost_machine_has_saved(
         string format,
+        string before,
         string place,
         string from,
         bool isContinued
     )
     {
-        Configure("data", format, "data/in");
+        Configure("data", format, before);
         Stage.Write("two/own", "own");
         Stage.Write("data/in/donors", "secret");
         await DaysAsync(1, "data/in");

@@ -52,33 +52,39 @@ internal static class BackupCall
         if (path.IsRoot)
             return call;
         var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
-        var isShared = copies.Count > 1 && Series.IsRepository(copies[0].Pair.DestinationUuid);
         var moment =
-            isShared && call.Option("at") is { } text and not SnapshotNames.Last
+            copies.Count > 0 && call.Option("at") is { } text and not SnapshotNames.Last
                 ? await new SnapshotNames(state, store).ParseAsync(text, cancellation)
                 : (Moment?)null;
-        var parts = (await SavedTree.OpenAsync(state, store, copies, moment, cancellation)).Parts;
-        // Each series of a repository has its own sources. The newest one that has files there is taken.
-        var found = new List<(SavedPart? Part, TreePath Path, bool HasFiles)>();
-        foreach (var tree in isShared ? parts.Select(part => new SavedTree(state, [part])) : [new(state, parts)])
+        // Each job has its own sources. The newest one that has saved files there is taken.
+        var found = new List<(SavedPart Part, TreePath Path, bool HasFiles)>();
+        foreach (var part in (await SavedTree.OpenAsync(state, store, copies, moment, cancellation)).Parts)
         {
-            if ((await RecordedNames.ReadAsync(state, tree, cancellation)).PathOf($"/{path.Utf8}") is not { } inside)
+            if ((await FindAsync(part) ?? await FindAsync(part with { Found = null })) is not { } inside)
                 continue;
-            var rows = tree.ReadAsync(Scope.Of([new ScopeItem(inside, true)]), cancellation);
-            var hasFiles = isShared && await rows.AnyAsync(one => !one.Row.IsDirectory, cancellation);
-            found.Add((isShared ? tree.Parts[0] : null, inside, hasFiles));
+            var scope = Scope.Of([new ScopeItem(inside, true)]);
+            // In a repository, deleted files are in another series.
+            var states = Series.IsRepository(part.Copy.Pair.DestinationUuid)
+                ? new SavedTree(state, [part]).ReadAsync(scope, cancellation).Select(one => one.State)
+                : state.Snapshots.ReadAllAsync(part.Copy.Pair, scope, cancellation);
+            found.Add((part, inside, await states.AnyAsync(one => !one.Row.IsDirectory, cancellation)));
         }
         if (found.Count == 0)
             return call;
         var (chosen, saved, _) = found.MinBy(one =>
-            (
-                one.Part?.Copy.Pair.Job != moment?.Snapshot?.Job,
-                !one.HasFiles,
-                !Series.IsOfJob(one.Part?.Copy.Pair.Job ?? "")
-            )
+            (one.Part.Copy.Pair.Job != moment?.Snapshot?.Job, !one.HasFiles, !Series.IsOfJob(one.Part.Copy.Pair.Job))
         );
         var name = saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : "");
-        return call with { Request = call.Request with { Args = [name] }, Source = chosen?.Copy.Source };
+        // The jobs of a store of files share one tree.
+        var isApart = copies.Count > 1 && Series.IsRepository(chosen.Copy.Pair.DestinationUuid);
+        return call with
+        {
+            Request = call.Request with { Args = [name] },
+            Source = isApart ? chosen.Copy.Source : null,
+        };
+
+        async Task<TreePath?> FindAsync(SavedPart part) =>
+            (await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), cancellation)).PathOf($"/{path.Utf8}");
     }
 
     // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.
