@@ -2,20 +2,35 @@ namespace Holdfast.Engine.Model;
 
 /// <summary>
 /// Collects the git repositories of which a run has saved a fresh reference or index. Those can name objects that are
-/// newer than the scan. Git writes objects first, so a later look finds them all.
+/// newer than the scan. Git writes objects first, so a later look finds them all. It is repeated while git packs them.
 /// </summary>
 public sealed class BusyGitDirectories
 {
     // The changes that a watching run saves are collected before it starts.
     private const long MarginSeconds = 60;
+    private const int MaxLooks = 8;
     private readonly HashSet<TreePath> _objects = [];
     private readonly List<(TreePath File, Operation Branch)> _packed = [];
+    private int _looks;
 
-    /// <summary>The directories with their objects. Some may not exist.</summary>
-    public IReadOnlyCollection<TreePath> Objects => _objects;
+    private bool HasEnded => _looks >= MaxLooks;
 
-    /// <summary>Branches and tags that were gone at their turn, each with the file into which git packs it.</summary>
-    public IReadOnlyList<(TreePath File, Operation Branch)> Packed => _packed;
+    /// <summary>Whether an object was packed before its turn, and no further look follows.</summary>
+    public bool IsLost(Outcome outcome) => HasEnded && OfPacked(outcome) is not null;
+
+    /// <summary>Begins another look, which covers what was collected since the last one.</summary>
+    /// <returns>
+    /// The directories with objects, of which some may not exist. And the branches and tags that were gone at their
+    /// turn, each with the file into which git packs it.
+    /// </returns>
+    public (List<TreePath> Objects, List<(TreePath File, Operation Branch)> Packed) Take()
+    {
+        var taken = (_objects.Where(_ => !HasEnded).ToList(), _packed.ToList());
+        _objects.Clear();
+        _packed.Clear();
+        _looks++;
+        return taken;
+    }
 
     /// <summary>The git directory of a branch or tag that was gone at its turn; null for any other outcome.</summary>
     public static TreePath? OfVanished(Outcome outcome) =>
@@ -33,12 +48,8 @@ public sealed class BusyGitDirectories
             _objects.Add(git.Child("objects"u8));
             _packed.Add((git.Child("packed-refs"u8), outcome.Operation));
         }
-        // An object that was gone at its turn is in a new pack.
-        if (
-            outcome is { HasVanished: true, Operation.Path: { Depth: > 2, Parent.Parent: var above } }
-            && IsObjects(above)
-        )
-            _objects.Add(above);
+        if (OfPacked(outcome) is { } objects)
+            _objects.Add(objects);
         if (
             outcome is not { Kind: OutcomeKind.Done, SourceRead: { IsFile: true } file }
             || FileTimes.LastChange(file) / 1_000_000_000 < started.ToUnixTimeSeconds() - MarginSeconds
@@ -48,7 +59,12 @@ public sealed class BusyGitDirectories
             _objects.Add(path.Parent.Child("objects"u8));
     }
 
-    private static bool IsObjects(TreePath path) => path.Name.SequenceEqual("objects"u8);
+    // An object that was gone at its turn is in a new pack.
+    private static TreePath? OfPacked(Outcome outcome) =>
+        outcome is { HasVanished: true, Operation.Path: { Depth: > 2, Parent.Parent: var above } }
+        && above.Name.SequenceEqual("objects"u8)
+            ? above
+            : (TreePath?)null;
 
     private static bool IsOfBranches(TreePath path) =>
         path.Depth > 1

@@ -196,7 +196,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         SawChanges |= outcome.HasVanished
             || FileTimes.HasChanged(outcome.SourceRead, FrozenAt ?? run.Started, time.GetUtcNow());
         // The snapshot may have an earlier state of that branch, and no watcher follows a full scan with a correction.
-        if (outcome.HasVanished && !(keepsVersions && Scope.IsAll && BusyGitDirectories.OfVanished(outcome) is not null))
+        var isMissed = (keepsVersions && Scope.IsAll && BusyGitDirectories.OfVanished(outcome) is not null) || Git.IsLost(outcome);
+        if (outcome.HasVanished && !isMissed)
         {
             _undone.Add(outcome.Operation);
             if (Vanished.Count < MaxVanished) Vanished.Add(outcome.Operation);

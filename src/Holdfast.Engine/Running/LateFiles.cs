@@ -54,18 +54,18 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     public async ValueTask<IReadOnlyList<Operation>> FindGitObjectsAsync(BusyGitDirectories git, CancellationToken cancellation)
     {
         if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
-        var found = new List<ScopeItem>();
+        var (found, (directories, packed)) = (new List<ScopeItem>(), git.Take());
         try
         {
-            foreach (var objects in git.Objects)
+            foreach (var objects in directories)
                 if (await source.StatAsync(objects.Parent.Child("HEAD"u8), cancellation) is { IsFile: true }) found.Add(new ScopeItem(objects, true));
             if (found.Count == 0) return [];
-            found.AddRange(git.Packed.Select(one => new ScopeItem(one.File, false)).Distinct());
+            found.AddRange(packed.Select(one => new ScopeItem(one.File, false)).Distinct());
             var copies = await PlanAsync(request with { Scope = Scope.Of(found) },
                 entry => (entry.IsDirectory || entry.Links == 1) && !entry.Path.Name.StartsWith("tmp_"u8), cancellation);
             // Git prefers the file of a reference to its packed state, so the saved file must leave the snapshot.
             var saved = copies.Select(copy => copy.Path).ToHashSet();
-            var outdated = git.Packed.Where(one => saved.Contains(one.File) && one.Branch.Baseline is { GoneAt: 0 })
+            var outdated = packed.Where(one => saved.Contains(one.File) && one.Branch.Baseline is { GoneAt: 0 })
                 .Select(one => one.Branch with { Seq = FirstNumber + _count++, Kind = OperationKind.Vacate, Source = null, Reason = "packed by git" }).ToList();
             outdated.ForEach(_found.Add);
             return [.. copies, .. outdated];

@@ -195,7 +195,7 @@ internal sealed class SyncSteps(
                 _run = _run with { Tally = tally = tally with { Gone = tally.Gone - kept } };
             }
             var unseen = (plan?.MaybeMoved ?? []).Where(entry => !_undecided.Contains(entry.Path));
-            if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
+            while (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
                 await records.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
             if (
                 _late is not null

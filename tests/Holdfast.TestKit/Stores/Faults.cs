@@ -65,6 +65,7 @@ public sealed class Faults
     private readonly Dictionary<StoreCall, int> _counts = [];
     private readonly Dictionary<TreePath, string> _unlisted = [];
     private readonly Dictionary<TreePath, Action> _whileReading = [];
+    private readonly Dictionary<TreePath, Action> _beforeOpening = [];
     private readonly List<DateTimeOffset> _sleeping = [];
     private (TimeProvider Time, TimeSpan Delay)? _slow;
     private (TimeProvider Time, TimeSpan Delay)? _slowWrites;
@@ -146,6 +147,13 @@ public sealed class Faults
         return this;
     }
 
+    /// <summary>Something happens once, before a file is opened.</summary>
+    public Faults BeforeOpening(TreePath path, Action act)
+    {
+        lock (_gate) _beforeOpening[path] = act;
+        return this;
+    }
+
     /// <summary>A directory cannot be listed.</summary>
     public Faults Unlist(TreePath path, string why = "permission denied")
     {
@@ -181,6 +189,7 @@ public sealed class Faults
         lock (_gate)
         {
             _counts[call] = _counts.GetValueOrDefault(call) + 1;
+            if (call == StoreCall.OpenRead && _beforeOpening.Remove(path, out var act)) act();
             foreach (var (fault, seen) in _planned)
             {
                 if (fault.Call != call || (fault.Path is { } only && only != path)) continue;

@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.TestKit.Stores;
 
 namespace Holdfast.Tests.Engine;
 
@@ -81,6 +82,39 @@ public sealed class BusyGitTests
                 file.SetLength(packed == "packed-refs" ? 100 : 65 << 20);
             File.Delete($"{git}/{loose}");
             return default;
+        }
+    }
+
+    [Theory]
+    [InlineData(3, RunState.Succeeded)]
+    [InlineData(100, RunState.Partial)]
+    public async Task A_run_follows_objects_that_git_packs_again_and_again_or_is_partial(int packings, RunState state)
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "git/HEAD = h\ngit/objects/pack/0.pack = 0");
+        var (packs, packed) = ($"{lab.Root}/source/git/objects/pack", 0);
+        var source = new FaultyStore(lab.Source);
+        for (var i = 0; i < packings; i++)
+            source.Faults.BeforeOpening(TreePath.From($"git/objects/pack/{i}.pack"), Pack);
+        var request = lab.Request(new MirrorRules { IsBackup = true }) with
+        {
+            Source = source,
+            KeepsVersions = true,
+            MayStream = false,
+        };
+
+        var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+
+        Assert.Equal(state, run.State);
+        Assert.Equal(
+            state == RunState.Succeeded,
+            File.Exists($"{lab.Root}/destination/git/objects/pack/{packed}.pack")
+        );
+
+        void Pack()
+        {
+            File.Delete($"{packs}/{packed++}.pack");
+            File.WriteAllText($"{packs}/{packed}.pack", new string('x', packed + 1));
         }
     }
 
