@@ -41,6 +41,17 @@ public sealed class StorePaths(HoldfastConfig config, IPathResolver paths)
         return new StorePath(found.Name, Parse(text.TrimStart('/')));
     }
 
+    /// <summary>The name of an absolute path, if links are followed only until it enters a store; null if it enters none.</summary>
+    public StorePath? FindUnfollowed(string absolute)
+    {
+        var names = System.IO.Path.GetFullPath(absolute).Split('/', StringSplitOptions.RemoveEmptyEntries);
+        return Enumerable.Range(0, names.Length + 1)
+            .Select(depth => (Above: paths.Resolve("/" + string.Join('/', names[..depth])).Path, Below: string.Join('/', names[depth..])))
+            .Where(one => FindInStores(one.Above) is not null)
+            .Select(one => FindInStores($"{one.Above.TrimEnd('/')}/{one.Below}".TrimEnd('/')))
+            .FirstOrDefault();
+    }
+
     /// <summary>See <see cref="SavedNames.InList"/>.</summary>
     public StorePath AsSaved(StorePath where) => new SavedNames(config, paths).InList(where);
 

@@ -34,7 +34,7 @@ internal static class BackupCall
     private static async Task<ExitCode> RunAsync(Command command, CommandCall call, CancellationToken cancellation)
     {
         if (!call.Has("backup"))
-            return await command(call, cancellation);
+            return await command(await PastLinks.FollowAsync(call, cancellation), cancellation);
         if (call.Services.Gate.Daemon is not null)
             throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
         var isIntact = await ReadAsync(call, cancellation);
