@@ -54,6 +54,9 @@ internal sealed class RecordedNames
     public IEnumerable<(TreePath Top, string Location)> Sources =>
         _places.Select(one => (TreePath.From(one.Key), one.Value)).DefaultIfEmpty((TreePath.Root, Location));
 
+    /// <summary>What restic has saved, if its tree begins above that, as for several paths or a file. Otherwise empty.</summary>
+    public IReadOnlyList<TreePath> Paths { get; private set; } = [];
+
     /// <summary>Its location, names and the directories above it; null if they are not recorded.</summary>
     public RecordedSource? Top { get; private set; }
 
@@ -93,6 +96,12 @@ internal sealed class RecordedNames
             }
         }
         recorded.NameSpareNumbers();
+        var tops = tree
+            .Parts.Take(1)
+            .SelectMany(part => SeriesChoice.TopsOf(part.Copy))
+            .Select(top => recorded.PathOf($"/{top.Utf8}") ?? TreePath.Root)
+            .ToList();
+        recorded.Paths = tops.Contains(TreePath.Root) ? [] : tops.FindAll(top => !tops.Exists(top.IsBelow));
         return recorded;
     }
 
@@ -122,8 +131,10 @@ internal sealed class RecordedNames
     /// <summary>The directory of the source that has a path. The location of a list has those of its stores.</summary>
     public string LocationOf(TreePath path) => _places.GetValueOrDefault(TreePath.Show(path.Top), Location);
 
-    /// <summary>Whether a path is beside the sources of a list, and in none of them.</summary>
-    public bool IsBesideSources(TreePath path) => _places.Count > 0 && !_places.ContainsKey(TreePath.Show(path.Top));
+    /// <summary>Whether a path is beside the sources of a list or the paths that restic has saved, and in none of them.</summary>
+    public bool IsBesideSources(TreePath path) =>
+        (_places.Count > 0 && !_places.ContainsKey(TreePath.Show(path.Top)))
+        || (Paths.Count > 0 && !Paths.Any(top => top == path || top.IsBelow(path) || path.IsBelow(top)));
 
     /// <summary>Whether a path is in a file system that the snapshot skipped.</summary>
     public bool IsInSkippedMount(TreePath path) =>

@@ -54,7 +54,7 @@ internal sealed record SavedPlace(
             .Where(path => places.ContainsKey($"{path}"));
         return
         [
-            .. from path in TopsOf(tree, recorded, request).Concat(inner)
+            .. from path in (request.Path.IsRoot ? recorded.Paths : []).DefaultIfEmpty(request.Path).Concat(inner)
             let one = request with
             {
                 Path = path,
@@ -68,7 +68,7 @@ internal sealed record SavedPlace(
                 part.Store,
                 location,
                 DirectoryOf(recorded, location, places.Values)
-            ),
+            ).InSharedDirectory(),
         ];
     }
 
@@ -108,16 +108,18 @@ internal sealed record SavedPlace(
         return ordered;
     }
 
-    // Of several paths or a file, restic's tree begins at a directory above them, which it has not saved.
-    private static List<TreePath> TopsOf(SavedTree tree, RecordedNames recorded, RestoreRequest request)
+    // The tree of restic begins above its paths, often at "/". The restore works in the directory that they share.
+    private SavedPlace InSharedDirectory()
     {
-        var tops = SeriesChoice
-            .TopsOf(tree.Parts[0].Copy)
-            .Select(top => recorded.PathOf($"/{top.Utf8}") ?? TreePath.Root)
-            .ToList();
-        return request.Path.IsRoot && tops.Count > 0 && !tops.Contains(TreePath.Root)
-            ? tops.FindAll(top => !tops.Exists(top.IsBelow))
-            : [request.Path];
+        var shared = Recorded
+            .Paths.Take(1)
+            .SelectMany(path => path.Parent.AndAbove())
+            .Where(above => Recorded.Paths.Append(Request.Path).All(path => path.IsBelow(above)))
+            .FirstOrDefault(above => above.Utf8 is { } name && System.IO.Directory.Exists(Path.Join(Directory, name)));
+        if (shared.IsRoot)
+            return this;
+        var place = Path.Join(Directory, shared.Utf8);
+        return this with { Request = Request with { Top = shared }, Location = place, Directory = place };
     }
 
     // A source that was named through a link returns to its directory, unless this machine has one of that name.

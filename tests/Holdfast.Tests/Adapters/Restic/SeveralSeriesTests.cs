@@ -168,6 +168,22 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Equal(["in/g=of two"], Stage.Tree("two"));
     }
 
+    [Fact]
+    public async Task A_restore_of_several_paths_stays_in_their_directory_and_leaves_what_is_beside_them()
+    {
+        Stage.Write("data/nginx/site", "saved");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data/nginx"), Stage.Place("two"));
+        Stage.Write("data/nginx/planted", "later");
+        Stage.Write("data/passwd", "never saved");
+
+        await WithBackupAsync("restore", Stage.Place("data"), "--in-place", "--exact");
+
+        Assert.Equal(["nginx/site=saved", "passwd=never saved"], Stage.Tree("data"));
+        Assert.Single(Directory.GetFiles(Stage.Place(".holdfast"), "planted", SearchOption.AllDirectories));
+    }
+
     [Theory]
     [InlineData("data", ".")]
     [InlineData("data", "etc/hosts")]
