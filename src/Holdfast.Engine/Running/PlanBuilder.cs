@@ -44,6 +44,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<BaselineChange> _unchanged = [];
     private readonly List<BaselineChange> _checked = [];
     private readonly HashSet<TreePath> _busyDirectories = [];
+    private readonly HashSet<TreePath> _leftOut;
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<TreePath, Finding> _warnings = new();
     private readonly HashSet<TreePath> _acknowledgedLosses = [];
@@ -63,6 +64,7 @@ internal sealed class PlanBuilder : IPlanSink
     {
         (_state, _request, _pair, _inspector, _topLevels, _fileSystems) = (state, request, pair, inspector, topLevels, fileSystems);
         _missingMounts = [.. missing.Select(mount => mount.Path)];
+        _leftOut = [.. request.Filters.Rules.Select(rule => rule.LeftOut).OfType<TreePath>()];
         _unsaved = new UnsavedFiles(request, missing);
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
@@ -109,7 +111,7 @@ internal sealed class PlanBuilder : IPlanSink
     public void Report(Finding finding)
     {
         // Such as the disk of a destination, or of another source of the job.
-        if (finding.Code == Finding.MountSkipped && _request.Filters.Rules.Any(rule => rule.LeftOut == finding.Path)) return;
+        if (finding.Code == Finding.MountSkipped && _leftOut.Contains(finding.Path)) return;
         var reported = _reported[finding.Code] = _reported.GetValueOrDefault(finding.Code) + 1;
         if (reported <= KeptFindings) _findings.Add(finding with { Store = _request.Destination.Facts.Name });
     }
@@ -141,7 +143,7 @@ internal sealed class PlanBuilder : IPlanSink
         await scan.BeginAsync(cancellation);
         while (!scan.IsAtEnd)
         {
-            var step = differ.Next(scan.Baseline, scan.Source, scan.Destination);
+            var step = differ.Next(scan.Baseline, WithSteadyTime(scan.Source, scan.Baseline), scan.Destination);
             if (step.TakesSource) await SawSourceAsync(scan.Source!, cancellation);
             if (step.TakesSource && scan.Source!.IsDirectory && _request is { Pairs: true, HasBaseline: true }
                 && await RunningServers.FindAsync(_request, scan.Source, cancellation) is { } server) Report(server);
@@ -175,6 +177,12 @@ internal sealed class PlanBuilder : IPlanSink
         HasEnded = true;
         yield return await TakeChunkAsync(cancellation);
     }
+
+    // The time of a directory whose content is left out tells of nothing that is saved. Each run changes that of the state directory.
+    private Entry? WithSteadyTime(Entry? source, BaselineEntry? row) =>
+        source is not { IsDirectory: true } || !_leftOut.Contains(source.Path) ? source
+        : row is { IsDirectory: true, GoneAt: 0 } && row.Path == source.Path ? source with { Mtime = row.Source.Mtime, Ctime = row.Source.Ctime }
+        : source with { Ctime = source.Btime != 0 ? source.Btime : source.Ctime };
 
     // Without status times, the clock of a server that is ahead would make each recent deletion look like one.
     private void NoteMoves(Change change)

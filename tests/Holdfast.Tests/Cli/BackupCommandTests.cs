@@ -73,6 +73,32 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_link_to_a_folder_that_no_job_saves_is_named()
+    {
+        Write("data/raw/1", "1");
+        File.CreateSymbolicLink(At("home/photos/raw"), At("data/raw"));
+        File.CreateSymbolicLink(At("home/photos/post"), "../letters");
+
+        var (_, output, error) = await RunAsync("backup", "photos", "letters", "../mnt/disk");
+
+        Assert.Contains(
+            $"only the link is saved, and not the files of {At("data/raw")}",
+            output + error,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("photos/post", output + error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_state_directory_in_a_home_is_no_change_of_it()
+    {
+        await SucceedAsync("backup", ".", "../mnt/disk");
+        Write("home/.local/state/holdfast/journal", "");
+
+        Assert.Contains("nothing to do", await SucceedAsync("run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_home_directory_is_saved_without_the_state_and_the_key_in_it()
     {
         await SucceedAsync("backup", "photos", "../mnt/secret", "--encrypt");

@@ -71,7 +71,9 @@ public sealed class OtherWriterTests : IDisposable
 
         var row = JsonSerializer.Deserialize<JsonElement>(await RunAsync("two", ExitCode.Done, "stores", "take-over", "share", "--json"));
         Assert.Equal(("take_over", true, Place("one", "lab")), (row.GetProperty("type").GetString(), row.GetProperty("takes_over").GetBoolean(), row.GetProperty("sources")[0].GetString()));
-        await RunAsync("two", ExitCode.Done, "run", "backup");
+        // Its report is no later state of the saved one.
+        var asked = BackupFixture.Rows(await RunAsync("two", ExitCode.Refused, "run", "backup", "--json"))[0];
+        await RunAsync("two", ExitCode.Done, "approve", $"{asked.GetProperty("id")}");
         await RunAsync("one", ExitCode.StoreUnavailable, "run", "backup");
         await RunAsync("two", ExitCode.Done, "run", "backup");
         await RunAsync("two", ExitCode.Usage, "stores", "take-over", "nowhere");

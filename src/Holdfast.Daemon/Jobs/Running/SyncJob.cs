@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
@@ -106,6 +107,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             [
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
                 .. await WholeFileRenewal.FindAsync(job, stores.Destination, record.Started, cancellation),
+                .. order.Scope.IsAll ? LinkedFolders.Find(run.Services.Config, job, new SystemPathResolver()) : [],
             ],
         };
 
