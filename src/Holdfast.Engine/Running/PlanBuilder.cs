@@ -263,6 +263,8 @@ internal sealed class PlanBuilder : IPlanSink
         if (inspection.Trouble is { } trouble) Miss(change.Path, trouble);
         SawChanges |= inspection is { Change: null, Trouble: null } || _inspector.IsOfLaterMoment(change);
         if (inspection.Change is not { } seen) return;
+        // Reading its attributes has read its times again.
+        if (seen.Source is { IsDirectory: true } directory && _leftOut.Contains(seen.Path)) seen = seen with { Source = WithSteadyTime(directory, seen.Baseline) };
         var hasAcl = seen.Source?.Xattrs is { HasAcl: true } || seen.Baseline is { HasAcl: true };
         if (!hasAcl && seen is { SourceState: SideState.Same, DestinationState: SideState.Same, Source.Xattrs: not null }
             && seen.Baseline is { GoneAt: 0 } known && _inspector.IsUnchecked(known))
