@@ -2,6 +2,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Diffing;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 using Holdfast.Engine.Scanning;
 
@@ -59,7 +60,8 @@ internal sealed class SinglePathPlan : IPlanSink
         {
             MissingMounts = pair is null ? [] :
             [
-                .. (await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, null, cancellation))
+                .. (await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, null,
+                        await TopRecorder.FindNestedAsync(state, pair, request.Source, cancellation), cancellation))
                     .Missing.Select(mount => mount.Path),
             ],
         };

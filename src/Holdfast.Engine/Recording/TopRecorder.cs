@@ -76,10 +76,11 @@ public sealed class TopRecorder
     public static async ValueTask<List<SourceMove>> FindNestedAsync(
         IStateDb state,
         SyncPair pair,
-        IStore source,
+        IStore? source,
         CancellationToken cancellation
     ) =>
-        await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
+        source is not null
+        && await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
             is { Extra.Names: { } known }
             ? await FindNestedAsync(state, pair, source, known, 0, cancellation)
             : [];

@@ -3,6 +3,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Scanning;
 
 namespace Holdfast.Engine.Running;
@@ -240,7 +241,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     {
         var former = await FindFormerSourceAsync(cancellation);
         var changes = pair is null ? new MountChanges()
-            : await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, former, cancellation);
+            : await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, former,
+                await TopRecorder.FindNestedAsync(state, pair, request.Source, cancellation), cancellation);
         var missing = changes.Missing;
         if (request.MountsAreGone && missing.Count > 0)
         {

@@ -1,6 +1,5 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Recording;
 
 namespace Holdfast.Engine.Scanning;
 
@@ -55,10 +54,11 @@ public static class MissingMounts
     /// <param name="filters">The job's filters: what they exclude is not missed.</param>
     /// <param name="pair">The pair of stores.</param>
     /// <param name="former">See <see cref="SourceFileSystems.Former"/>.</param>
+    /// <param name="nested">The recorded sources that have given way to one above or below them.</param>
     /// <param name="cancellation">Cancels the search.</param>
     public static async ValueTask<MountChanges> FindAsync(
         IStateDb state, IStore? source, FilterSet filters, SyncPair pair, TreePath? former,
-        CancellationToken cancellation)
+        IReadOnlyList<SourceMove> nested, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(filters);
@@ -67,11 +67,10 @@ public static class MissingMounts
         var (missing, joined) = (changes.Missing, source.GetCapability<IJoinedStore>());
         var recorded = await state.Baselines.MountsAsync(pair, cancellation);
         var idOfSources = former is null ? null : await mounts.FileSystemAtAsync(former.Value, cancellation);
-        var nested = recorded.Count == 0 ? [] : await TopRecorder.FindNestedAsync(state, pair, source, cancellation);
         foreach (var known in recorded)
         {
             // Another source has its files now.
-            if (nested.Exists(move => move.From == known.Path))
+            if (nested.Any(move => move.From == known.Path))
             {
                 changes.Ended.Add(known.Path);
                 continue;
