@@ -32,7 +32,7 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
         await using (var above = await stores.OpenDirectoryAsync(parent, writable: false, cancellation))
         {
             // The place of a lost subvolume is on the right disk, although its id is another one.
-            // A source whose copies are known, and whose file system is not, was forgotten on purpose.
+            // The copies of a source are known without its file system after 'stores forget', or from a catalog.
             if (known is null ? copies.Count == 0 : !isPlaceholder && known.FileSystemId != above.Facts.FileSystemId)
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, $"{configured} does not exist, and may be on a file system that is not mounted. If the directory is lost, create it and repeat the restore: mkdir -p {ShellWord.Of(resolved.Path)}");
         }

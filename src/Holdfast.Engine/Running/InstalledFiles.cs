@@ -18,8 +18,8 @@ public sealed class InstalledFiles
     private readonly Dictionary<TreePath, bool> _isNew = [];
     private long _firstKnown = long.MaxValue;
 
-    /// <summary>Those among all entries that were added.</summary>
-    public IEnumerable<ComparedEntry> All => _candidates.Where(IsInstalled);
+    /// <summary>Those among all entries that were added. A plan can have several operations for one of them.</summary>
+    public IEnumerable<ComparedEntry> All => _candidates.Where(IsInstalled).DistinctBy(file => file.Path);
 
     /// <summary>Whether an entry is another one than that which was saved under its name.</summary>
     public static bool IsAnother(Entry entry, BaselineEntry saved) =>
