@@ -6,9 +6,14 @@ namespace Holdfast.Adapters.Stores;
 
 /// <summary>Reads one state of a database in the place of its file.</summary>
 /// <param name="captured">The state.</param>
-/// <param name="entry">The database as it is shown.</param>
+/// <param name="before">The database as it was shown before the state was taken.</param>
+/// <param name="after">The same afterwards.</param>
 /// <param name="store">Name of its store.</param>
-internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, string store) : ContentReader(entry), IDatabaseReader
+internal sealed class CapturedReader(CapturedDatabase captured, Entry before, Entry after, string store)
+    : ContentReader(before with
+    {
+        Size = captured.Size, Allocated = -1, IsSizeUnknown = false, IsOvertaken = (after.Mtime, after.Inode) != (before.Mtime, before.Inode),
+    }), IDatabaseReader
 {
     private long _offset;
 

@@ -194,6 +194,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         Git.See(outcome, run.Started);
         SawChanges |= outcome.HasVanished
+            || outcome.SourceRead is { IsOvertaken: true }
             || FileTimes.HasChanged(outcome.SourceRead, FrozenAt ?? run.Started, time.GetUtcNow());
         // The snapshot may have an earlier state of that branch, and no watcher follows a full scan with a correction.
         var isMissed = (keepsVersions && Scope.IsAll && BusyGitDirectories.OfVanished(outcome) is not null) || Git.IsLost(outcome);

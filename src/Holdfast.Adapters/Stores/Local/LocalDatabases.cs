@@ -27,6 +27,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     {
         var reader = LocalContentReader.Open(tree, expected, false);
         if (!reader.StartsAs(DatabaseFiles.Magic)) return reader;
+        CapturedDatabase? captured = null;
         try
         {
             var isUnused = IsQuiet(reader) && (HasLogFormat(reader) || !_changing.ContainsKey(expected.Path));
@@ -34,13 +35,15 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
                 return new UnusedDatabaseReader(
                     reader, () => IsQuiet(reader), () => _changing[expected.Path] = true, token => AskSqliteAsync(reader, token));
             var seen = Pairing.Pair(reader.Entry);
-            var captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, expected.IsUncheckedDatabase, cancellation);
+            captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, expected.IsUncheckedDatabase, cancellation);
             if (captured is null) return reader;
+            var after = Pairing.Pair(await reader.StatAsync(cancellation));
             await reader.DisposeAsync();
-            return new CapturedReader(captured, seen with { Size = captured.Size, Allocated = -1, IsSizeUnknown = false }, tree.Name);
+            return new CapturedReader(captured, seen, after, tree.Name);
         }
         catch
         {
+            captured?.Dispose();
             await reader.DisposeAsync();
             throw;
         }

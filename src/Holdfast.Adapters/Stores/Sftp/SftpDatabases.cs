@@ -64,6 +64,7 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
     public async ValueTask<IContentReader> OpenAsync(SftpReader reader, CancellationToken cancellation)
     {
         var path = reader.Entry.Path;
+        CapturedDatabase? captured = null;
         try
         {
             var begun = new BegunReader(reader);
@@ -71,7 +72,6 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
             if (!begun.First.Span.StartsWith(DatabaseFiles.Magic)) return begun;
             var seen = await SeeAsync(reader.Entry, cancellation);
             if (!seen.IsSizeUnknown) BlankDatabase.CheckSize(store, reader.Entry, begun.First.Span);
-            CapturedDatabase? captured = null;
             if (sender.Problem is null)
             {
                 try
@@ -83,8 +83,9 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
             }
             if (captured is not null)
             {
+                var after = await SeeAsync(await reader.StatAsync(cancellation), cancellation);
                 await reader.DisposeAsync();
-                return new CapturedReader(captured, seen with { Size = captured.Size, Allocated = -1, IsSizeUnknown = false }, store);
+                return new CapturedReader(captured, seen, after, store);
             }
             if (seen.IsSizeUnknown)
                 throw new StoreException(store, path, StoreFault.Other, $"database in use, not copied because its files would not match: {sender.Problem}")
@@ -96,6 +97,7 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
         }
         catch
         {
+            captured?.Dispose();
             await reader.DisposeAsync();
             throw;
         }

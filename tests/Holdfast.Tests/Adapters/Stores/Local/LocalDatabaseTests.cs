@@ -90,6 +90,22 @@ public sealed class LocalDatabaseTests : IDisposable
         Assert.Equal(Database.Length, (await GameAsync(FilterSet.Empty, known)).Size);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_copy_tells_of_a_commit_that_its_times_do_not_show(bool commits)
+    {
+        Write("game", Database);
+        Write("game-wal", "one"u8);
+        _capture.Meanwhile = commits ? () => Write("game-wal", "two, longer"u8) : null;
+        await using var store = Open();
+        var listed = (await store.StatAsync(TreePath.From("game"), Cancellation))!;
+
+        await using var reader = await store.OpenReadAsync(listed, Cancellation);
+
+        Assert.Equal((commits, listed.Inode), (reader.Entry.IsOvertaken, reader.Entry.Inode));
+    }
+
     [Fact]
     public async Task A_database_nobody_has_in_use_is_read_as_it_is()
     {
@@ -319,6 +335,8 @@ public sealed class LocalDatabaseTests : IDisposable
 
         public CaptureException? Failure { get; set; }
 
+        public Action? Meanwhile { get; set; }
+
         public ValueTask CheckAsync(DatabasePlace place, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
@@ -327,6 +345,7 @@ public sealed class LocalDatabaseTests : IDisposable
         public ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation)
         {
             Asked++;
+            Meanwhile?.Invoke();
             if (Failure is not null) throw Failure;
             var path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
             File.WriteAllBytes(path, Content);
