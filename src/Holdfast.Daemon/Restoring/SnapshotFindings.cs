@@ -49,8 +49,9 @@ internal static class SnapshotFindings
             ? $"run {last.Run} was saving changes meanwhile; this is snapshot {newest.Number}, the last one before it"
             : $"run {last.Run} did not end or could save nothing, so the changes after snapshot {newest.Number} are in no snapshot";
         var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
+        // The lock of a machine that is gone looks alive for some minutes.
         return isAlive
-            ? [new Finding(Note, Severity.Info, request.Path, message)]
+            ? [new Finding(Note, Severity.Info, request.Path, message, $"if its machine is gone, {advice}")]
             : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
 
@@ -362,8 +363,8 @@ internal static class SnapshotFindings
                     Note,
                     $"the source changed while {name} was made, so the files that changed are of different moments"
                         + (
-                            snapshot.Removed > 0
-                                ? $"; it lacks {HumanFormat.Of(snapshot.Removed, "earlier file")}, which may only have been moved meanwhile"
+                            snapshot.Removed > 0 && !isFile
+                                ? $"; the whole snapshot lacks {HumanFormat.Of(snapshot.Removed, "earlier file")}, which may only have been moved meanwhile"
                                 : ""
                         ),
                     "'holdfast snapshots' shows which ones are exact"
