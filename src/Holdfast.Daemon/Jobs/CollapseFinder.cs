@@ -24,7 +24,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     /// <param name="since">When it shrank, in seconds since 1970.</param>
     public void Note(BaselineEntry current, long size, long since)
     {
-        if (current.Source.Mtime / 1_000_000_000 > since + Hour)
+        if (Collapse.Follows(size, current.Size) && current.Source.Mtime / 1_000_000_000 > since + Hour)
             WarnShrunk(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
     }
 
@@ -113,9 +113,13 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             if (file is [.., var last] && last.Row.Path != next?.Row.Path)
             {
                 var good = file.Count > 1 ? Collapse.FindLastBefore(file.ConvertAll(one => one.Row.Size)) : [];
-                var large = good.Select(i => file[i]).DefaultIfEmpty(last).Where(IsGoing).ToList();
+                // A small file, such as an emptied lock file, is not worth a whole snapshot.
+                var large = good.Select(i => file[i])
+                    .DefaultIfEmpty(last)
+                    .Where(one => one.Row.Size >= Collapse.MinSize && IsGoing(one))
+                    .ToList();
                 if (last.Until > 0 && IsGoing(last))
-                    deleted.AddRange(large.Where(one => one.Row.Size >= Collapse.MinSize));
+                    deleted.AddRange(large);
                 else if (large is [var first, ..] && good is [.., var before])
                 {
                     needed.AddRange(large);

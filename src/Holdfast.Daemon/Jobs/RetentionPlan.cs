@@ -189,8 +189,13 @@ internal sealed record RetentionPlan(
     {
         var (last, large) = (file[^1].Version, file.FindLast(one => one.Version.Was?.Size >= Collapse.MinSize));
         var isDeletedFile = file.FindLast(one => one.Version.Was is { IsFile: true }) is { Version.WasDeleted: true };
+        var versions = Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file;
         var current =
-            Rules.Last is not null || last.WasDeleted || isDeletedFile || large is not null
+            Rules.Last is not null
+            || last.WasDeleted
+            || isDeletedFile
+            || large is not null
+            || Planner.Plan(versions, exists: true).Any(MayGo)
                 ? await FindAsync(last.Path, cancellation)
                 : null;
         if (current is null && !last.WasDeleted && (Rules.Last is not null || large is not null))
@@ -205,7 +210,6 @@ internal sealed record RetentionPlan(
             && await Collapses.IsLastGoodAsync(pair, version.Path, was.Size, version.Span.From, cancellation)
         )
             size = 0;
-        var versions = Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file;
         // A link has none of the content of the file whose name it has taken.
         var exists = current is not null && !(isDeletedFile && current.Kind == EntryKind.Symlink);
         var verdicts = Planner.Plan(versions, exists, size);
@@ -214,18 +218,8 @@ internal sealed record RetentionPlan(
             && verdicts.FirstOrDefault(one => one.Code == RetentionReason.BeforeCollapse) is { } good
         )
             Collapses.Note(current, good.Version.Was!.Size, good.Version.Span.Until);
-        // Only a version that would go without a request is worth the lookup.
-        if (verdicts.All(one => one.Code > RetentionReason.FirstVersion))
+        if (!verdicts.Any(MayGo))
             return verdicts;
-        current ??= await FindAsync(last.Path, cancellation);
-        // An emptied file of any size has lost its content, as a deleted one has.
-        if (
-            current is { Kind: EntryKind.File, Size: 0, GoneAt: 0 }
-            && !Planner.IsTrash
-            && verdicts.LastOrDefault(one => one.Version is { WasDamaged: false, Was: { IsFile: true, Size: > 0 } })
-                is { Code: <= RetentionReason.FirstVersion, Version.WasDeleted: false } content
-        )
-            return [.. verdicts.Select(one => one == content ? one.With(RetentionReason.BeforeCollapse) : one)];
         // A damaged database that was set aside, or has given way to a new one, is not repaired.
         var isUnrepaired =
             current is null or { IsInconsistent: true }
@@ -234,9 +228,12 @@ internal sealed record RetentionPlan(
         var before = verdicts.LastOrDefault(one =>
             !one.Version.WasDamaged && (intact?.Equals(one.Version.Hash) ?? current is { IsDamaged: true })
         );
-        return before is { Code: <= RetentionReason.FirstVersion }
+        return before is not null && MayGo(before)
             ? [.. verdicts.Select(one => one == before ? one.With(RetentionReason.BeforeDamage) : one)]
             : verdicts;
+
+        // Only a version that would go without a request is worth a lookup.
+        static bool MayGo(Verdict one) => one.Code <= RetentionReason.FirstVersion;
     }
 
     // The last consistent content of a file before its last inconsistent one, unless the file is whole again.

@@ -3,15 +3,16 @@ using System.Text.RegularExpressions;
 namespace Holdfast.Engine.Model;
 
 /// <summary>
-/// Recognizes data that has shrunk to almost nothing or has stopped coming, like the dumps of a script that has broken.
+/// Recognizes data that was cut short or has stopped coming, like the dumps of a script that has broken.
 /// What came before does not expire meanwhile.
 /// </summary>
 public static partial class Collapse
 {
-    /// <summary>Smaller files do not collapse.</summary>
+    /// <summary>Smaller files lose most of their size in ordinary use.</summary>
     public const long MinSize = 100_000;
 
     private const int Factor = 100;
+    private const int Block = 4096;
     private const int DateDigits = 6;
     private const long MinInterval = 600;
     private const string DayOrMonth =
@@ -31,7 +32,7 @@ public static partial class Collapse
         for (var i = sizes.Count - 2; i >= 0; i--)
         {
             later = Math.Max(later, sizes[i + 1]);
-            if (!Follows(sizes[i], later))
+            if (!IsLost(sizes[i], later))
                 continue;
             var largest = sizes.Take(i + 1).Max();
             var full = sizes.FindLastIndex(i, size => !IsCutOff(size, largest));
@@ -39,6 +40,15 @@ public static partial class Collapse
         }
         return [];
     }
+
+    // A crash, a full disk and a broken transfer leave a file empty, or end it at a block.
+    private static bool IsLost(long size, long largestLater) =>
+        largestLater < size
+        && (
+            largestLater == 0
+            || (largestLater % Block == 0 && size % Block != 0)
+            || (size >= MinSize && largestLater < size / 10)
+        );
 
     /// <summary>Whether a size is so much below an earlier one that the file may be incomplete.</summary>
     public static bool IsCutOff(long size, long earlier) => size < earlier / 10 * 9;

@@ -41,7 +41,7 @@ public enum RetentionReason
     /// <summary>Stays: it is the last intact one of a file whose copy is damaged.</summary>
     BeforeDamage,
 
-    /// <summary>Stays: it is the last one before its file shrank to almost nothing.</summary>
+    /// <summary>Stays: it is the last one before its file was cut short.</summary>
     BeforeCollapse,
 
     /// <summary>Stays: it may be a database with rows that are not merged yet.</summary>

@@ -44,6 +44,13 @@ public sealed class CollapseTests
     [InlineData(new long[] { 4_000_000, 1_000_000, 20 }, new[] { 0, 1 })]
     [InlineData(new long[] { 20_000_000, 150_000, 0 }, new[] { 0, 1 })]
     [InlineData(new long[] { 4_000_000, 20, 4_000_000 }, new int[0])]
+    [InlineData(new long[] { 2_000_000, 64_000 }, new[] { 0 })]
+    [InlineData(new long[] { 2_000_000, 1_048_576 }, new[] { 0 })]
+    [InlineData(new long[] { 30_000, 8192 }, new[] { 0 })]
+    [InlineData(new long[] { 10, 13, 0, 0 }, new[] { 1 })]
+    [InlineData(new long[] { 2_000_000, 1_000_000 }, new int[0])]
+    [InlineData(new long[] { 16_384, 8192 }, new int[0])]
+    [InlineData(new long[] { 30_000, 100 }, new int[0])]
     public void The_last_dump_of_full_size_stays_beside_one_that_was_cut_off(long[] sizes, int[] kept) =>
         Assert.Equal(kept, Collapse.FindLastBefore([.. sizes]));
 
