@@ -28,8 +28,7 @@ public sealed class EncryptionMismatchException(string store, string cause) : St
         throw new EncryptionMismatchException(store, (marked, wanted) switch
         {
             ({ } there, null) => $"the store is encrypted with key {there.Key}, but the configuration has no key: "
-                + "set encrypt.key. Without a configuration, use 'holdfast restore --backup LOCATION --key FILE', or "
-                + "'holdfast recover --from FILE.yaml' with a file that defines the store and its encrypt.key",
+                + "set encrypt.key. Without a configuration, add '--key FILE' to 'holdfast restore --backup' or 'holdfast recover'",
             (null, _) => "the configuration says encrypt, but the store has unencrypted data: continue it without encryption, or encrypt to an empty directory or prefix",
             ({ } there, { } here) when there.Key != here.Key =>
                 $"the store was created with key {there.Key}, but the configuration has {here.Key}: set that key, or add it as the last one of old-keys; of several --key options, it must be the last",

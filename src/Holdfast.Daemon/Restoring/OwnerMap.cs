@@ -222,7 +222,12 @@ internal sealed class OwnerMap
             named.Name.Length > 0
                 ? (
                     $"{who} does not exist here, and is restored as {(uint)number}",
-                    $"create the {kind} and restore again with --force"
+                    (
+                        number == account.Id
+                            ? $"create the {kind} with this number; or with another,"
+                            : $"create the {kind},"
+                    )
+                        + " and repeat this command with --force"
                         + (other is null ? "" : $", or if it was renamed to {other}, with --numeric-owners --force")
                         + "; that also sets back files that were edited meanwhile"
                 )

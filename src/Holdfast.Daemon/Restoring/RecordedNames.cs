@@ -205,7 +205,7 @@ internal sealed class RecordedNames
                 at > 0
                 && _inherited.Contains((saved.Part.Copy.Pair.Id, names[at - 1].Named, names[at].Since))
                 && HasMoved(saved.Part.Copy.Pair, names[at - 1], names[at].Since)
-                && await HadSameOwnersAsync(saved, names[at].Since - 1, cancellation)
+                && await HadAccountAsync(saved, account, names[at].Since - 1, cancellation)
             )
                 at--;
             found.Add(names[at].Named);
@@ -222,7 +222,12 @@ internal sealed class RecordedNames
             .SelectMany(one => one.Value)
             .Any(one => one.Named.Name == was.Named.Name && one.Since > was.Since && one.Since <= by);
 
-    private async ValueTask<bool> HadSameOwnersAsync(SavedEntry saved, long snapshot, CancellationToken cancellation)
+    private async ValueTask<bool> HadAccountAsync(
+        SavedEntry saved,
+        AccountId account,
+        long snapshot,
+        CancellationToken cancellation
+    )
     {
         var (now, pair, snapshots) = (saved.Row, saved.Part.Copy.Pair, _state.Snapshots);
         if (await HasAsync(now.Path))
@@ -245,9 +250,28 @@ internal sealed class RecordedNames
                 .ReadAsync(pair, snapshot, Only(path), cancellation)
                 .AnyAsync(one => one.Row.Path == path && IsSame(one.Row), cancellation);
 
-        bool IsSame(BaselineEntry row) =>
-            (row.Source.Uid, row.Source.Gid) == (now.Source.Uid, now.Source.Gid)
-            && (row.Extra?.Xattrs ?? Xattrs.None).HasSameAcl(now.Extra?.Xattrs ?? Xattrs.None);
+        bool IsSame(BaselineEntry row) => HasKept(account, row, now);
+    }
+
+    // Whoever corrects the numbers replaces them. Adding or removing another account corrects none.
+    private static bool HasKept(AccountId account, BaselineEntry earlier, BaselineEntry now)
+    {
+        if (OwnerOf(earlier) != OwnerOf(now))
+            return false;
+        var (before, after) = (Listed(earlier), Listed(now));
+        return OwnerOf(now) == account.Id
+            || (before.Any(one => one.Id == account.Id) && (before.IsSubsetOf(after) || before.IsSupersetOf(after)));
+
+        int OwnerOf(BaselineEntry row) => account.IsGroup ? row.Source.Gid : row.Source.Uid;
+
+        HashSet<(string List, int Id, int Allowed)> Listed(BaselineEntry row) =>
+            [
+                .. from list in (row.Extra?.Xattrs ?? Xattrs.None).Values
+                where Acl.IsName(list.Key)
+                from entry in FilePermissions.ParseAccessList(list.Value.AsSpan())
+                where entry.Subject == (account.IsGroup ? AccessSubject.Group : AccessSubject.User)
+                select (list.Key, entry.Id, (int)entry.Allowed),
+            ];
     }
 
     private void NameSpareNumbers()

@@ -158,7 +158,7 @@ public sealed class TopRecorder
     private async ValueTask<RecordedSource> DescribeAsync(RecordedSource? known, CancellationToken cancellation)
     {
         _above ??= ReadAbove(known);
-        known ??= new RecordedSource(_location, ImmutableDictionary<AccountId, string>.Empty);
+        known ??= await BeginAsync(cancellation);
         var now = (_names is null ? known : await _names.LookUpAsync(known, _isFull, cancellation)) with
         {
             Location = _location,
@@ -180,6 +180,19 @@ public sealed class TopRecorder
                 .. nested.Where(move => move.From != move.To),
             ],
         };
+    }
+
+    // Files that were restored with the numbers of a lost machine have them in a new destination too.
+    private async ValueTask<RecordedSource> BeginAsync(CancellationToken cancellation)
+    {
+        var inherited = ImmutableDictionary<AccountId, string>.Empty;
+        foreach (var copy in await _state.Versions.CopiesAsync(_source.Facts.Name, cancellation))
+        {
+            var top = await _state.Baselines.ReadAsync(copy.Pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
+            if (top?.Extra?.Names is { } names && copy.Source == _source.Facts.Name)
+                inherited = names.Inherited.SetItems(inherited);
+        }
+        return new RecordedSource(_location, inherited) { Inherited = inherited };
     }
 
     // Their inner directories have files, both in the record and in the source.

@@ -44,7 +44,7 @@ internal static class StoresHandler
         var disks = await state.Stores.DisksAsync(name, cancellation);
         if (disks.Count < 2) throw new UsageException($"stores: {name} is no store with several disks; to replace its only one, run: holdfast stores forget {name}");
         var disk = disks.FirstOrDefault(one => one.Name == label)?.Store
-            ?? throw new UsageException($"stores: {name} has no disk '{label}'. Disks: {string.Join(", ", disks.Select(one => one.Name))}");
+            ?? throw new UsageException($"stores: {name} has no disk '{label}'. Disks: {string.Join(", ", disks.Select(one => one.CopiedAt is { } at ? $"{one.Name} (last copy {at:yyyy-MM-dd HH:mm zzz})" : one.Name))}");
         if ((await call.Services.FindConnectedAsync(name, cancellation))?.Uuid == disk.Uuid) throw new UsageException($"stores: disk {label} is connected; disconnect it first");
         if (!call.Has("dry-run"))
         {

@@ -18,7 +18,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new();
     private readonly TestTime _time = new();
-    private readonly IStore _backup;
+    private IStore _backup;
     private int _runs;
 
     /// <param name="isLocal">Whether the backup is the directory <c>backup</c> instead.</param>
@@ -127,6 +127,14 @@ internal sealed class MetadataFixture : IAsyncDisposable
         State = SqliteStateDb.Open(_directory.Make($"state-{NextId()}"));
         await using var opened = _backup is LocalStore ? Open("backup") : null;
         Assert.Empty(await new CatalogKeeper(State, _time).ReadAllAsync(opened ?? _backup, Cancellation));
+    }
+
+    /// <summary>Goes on with an empty store.</summary>
+    public async Task ReplaceBackupAsync()
+    {
+        await _backup.DisposeAsync();
+        await State.Stores.ForgetAsync("backup", Cancellation);
+        _backup = new MemoryStore("backup", new MemoryDisk(Place("second"), _time), _backup.Facts.Fidelity);
     }
 
     /// <summary>Changes the current records.</summary>

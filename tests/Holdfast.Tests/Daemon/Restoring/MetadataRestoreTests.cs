@@ -591,6 +591,38 @@ public sealed class MetadataRestoreTests
         Assert.Equal(owners, lab.Shell("back", "echo $(stat -c %u same edited new)"));
     }
 
+    [Theory]
+    [InlineData("true", false, "902 901 903")]
+    [InlineData("true", true, "902 901 903")]
+    [InlineData("setfacl -m u:950:r pay", false, "902 901 903 950")]
+    [InlineData("setfacl -x u:903 pay", false, "902 901")]
+    [InlineData("chown 902 pay; setfacl -x u:902 -m u:901:r pay", false, "902 901 903")]
+    public async Task Accounts_that_are_created_after_the_restore_with_swapped_numbers_get_their_entries(
+        string edit,
+        bool hasNewBackup,
+        string accounts
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x > pay; chown 901 pay; setfacl -m u:902:r,u:903:r pay");
+        (lab.Accounts[901], lab.Accounts[902]) = ("ada", "bob");
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+        lab.Accounts.Clear();
+        await lab.BackUpAsync();
+        if (hasNewBackup)
+            await lab.ReplaceBackupAsync();
+        await lab.BackUpAsync();
+        (lab.Accounts[901], lab.Accounts[902]) = ("bob", "ada");
+        lab.Shell("data", edit);
+        await lab.BackUpAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal(accounts, lab.Shell("back", "echo $(stat -c %u pay; getfacl -cn pay | grep -oP '^user:\\K\\d+')"));
+    }
+
     [Fact]
     public async Task Entries_that_kept_the_old_number_of_their_owner_follow_that_account_under_new_names()
     {
