@@ -67,11 +67,11 @@ afterAll(() => daemon.dispose());
 it("a user finds, compares and restores a notebook in 5 clicks, and sees nothing of others [L13]", async () => {
   const walk = new Walk(await openDashboard({ as: "nobody", url: daemon.url }));
   const { page } = walk.dashboard;
-  const [answers, refused] = [new Array<Promise<string>>(), new Array<string>()];
+  const [answers, refused] = [new Array<string>(), new Array<string>()];
   await walk.dashboard.open("/");
   await page.route("**/api/**", async (route) => {
     const response = await route.fetch();
-    answers.push(response.text());
+    answers.push(await response.text());
     if (!response.ok()) refused.push(response.url());
     await route.fulfill({ response });
   });
@@ -94,7 +94,7 @@ it("a user finds, compares and restores a notebook in 5 clicks, and sees nothing
   expect(readFileSync(pathOf(lost), "utf8")).toBe(notebook("0.01"));
   expect(statSync(pathOf(lost)).uid).toBe(statSync(pathOf("homes/lin")).uid);
   expect(readdirSync(pathOf("homes/lin/thesis")).length).toBe(2);
-  expect((await Promise.all(answers)).join()).not.toMatch(/private|"bob|"eve/);
+  expect(answers.join()).not.toMatch(/private|"bob|"eve/);
   expect(refused).toEqual([]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
   walk.end(5);
