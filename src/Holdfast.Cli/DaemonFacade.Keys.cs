@@ -16,7 +16,7 @@ internal sealed partial class DaemonFacade
     /// <param name="isDryRun">Whether nothing is written.</param>
     /// <returns>The key's id; null on a dry run.</returns>
     /// <exception cref="CommandException">The file already exists.</exception>
-    public static string? CreateKey(string path, string? passphrase, bool isDryRun) => Keep(path, EncryptionKey.Create(RandomNumberGenerator.Fill), passphrase, isDryRun) is { } key ? key.Id : null;
+    public static string? CreateKey(string path, string? passphrase, bool isDryRun) => Keep(path, EncryptionKey.Create(RandomNumberGenerator.Fill), KeyFile.Write, passphrase, isDryRun) is { } key ? key.Id : null;
 
     /// <summary>Makes a key file of recovery lines.</summary>
     /// <param name="path">The file.</param>
@@ -30,7 +30,7 @@ internal sealed partial class DaemonFacade
         try
         {
             var key = RecoveryLines.Read(lines);
-            Keep(path, key, passphrase, isDryRun);
+            Keep(path, key, StoreProtection.TypedSheetOf, passphrase, isDryRun);
             return key.Id;
         }
         catch (EncryptionException problem) { throw new CommandException(ExitCode.Usage, problem.Message); }
@@ -51,14 +51,14 @@ internal sealed partial class DaemonFacade
         catch (EncryptionException problem) { throw new CommandException(ExitCode.Usage, $"{path}: {problem.Message}"); }
     }
 
-    private static EncryptionKey? Keep(string path, EncryptionKey key, string? passphrase, bool isDryRun)
+    private static EncryptionKey? Keep(string path, EncryptionKey key, Func<EncryptionKey, string> plain, string? passphrase, bool isDryRun)
     {
         const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         if (Path.Exists(path)) throw new CommandException(ExitCode.Usage, $"{path} already exists: an overwritten key cannot be recovered");
         if (isDryRun) return null;
         // The name is taken first: of two that are made at once one is refused.
         using (new FileStream(path, FileMode.CreateNew, FileAccess.Write)) { }
-        try { AtomicFile.Write(path, System.Text.Encoding.UTF8.GetBytes(passphrase is null ? KeyFile.Write(key) : KeyFile.Write(key, passphrase, RandomNumberGenerator.Fill)), Owner); }
+        try { AtomicFile.Write(path, System.Text.Encoding.UTF8.GetBytes(passphrase is null ? plain(key) : KeyFile.Write(key, passphrase, RandomNumberGenerator.Fill)), Owner); }
         catch
         {
             File.Delete(path);

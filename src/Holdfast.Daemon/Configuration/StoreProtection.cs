@@ -82,6 +82,10 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
         + (keys.Count > 1 ? $", old-keys: [{string.Join(", ", keys.Skip(1).Select(YamlText.Scalar))}]" : "")
         + (hasPlainNames ? ", names: false }" : " }");
 
+    /// <summary>The text of a sheet of which only the key was typed.</summary>
+    public static string TypedSheetOf(EncryptionKey key) =>
+        KeyFile.WriteWithComment(key, $"{SheetTitle}, typed from paper. Whoever has it can read the backup.");
+
     /// <summary>The text of a recovery sheet. It is a key file, so that a copy of it opens the backup as it is.</summary>
     /// <param name="key">The key.</param>
     /// <param name="fields">The settings of the store, which the dashboard reads back.</param>

@@ -518,6 +518,18 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal("a", Read("other/restored/photos/a.jpg"));
     }
 
+    [Fact]
+    public async Task A_sheet_that_was_typed_from_paper_can_be_deleted_once_it_was_used()
+    {
+        await SucceedAsync("key", "create", "own.key");
+        await CommandLine.RunAsync(At("home"), Read("home/own.key"), ["key", "restore", "sheet.txt"]);
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", "sheet.txt");
+
+        File.Delete(At("home/sheet.txt"));
+
+        await SucceedAsync("run");
+    }
+
     [Theory]
     [InlineData("s3://bucket/a?region=eu-west-1", null, true)]
     [InlineData("sftp://ada@nas.example.org/backup", null, true)]
