@@ -87,6 +87,9 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
     /// <summary>A sentence about what that restore leaves as it is; empty for nothing.</summary>
     public string Limit { get; init; } = "";
 
+    /// <summary>How many of the older files may also be newer work.</summary>
+    public long Doubtful { get; init; }
+
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
@@ -234,14 +237,16 @@ public static class PlanGuard
         var lacksMany = lacksDirectory || lacking > found || Exceeds(limit, lacking, lacking + found);
         var isOlder = older > 0 || (lacking > 0 && hasOlderDirectories);
         if (!lacksMany && !isOlder) return CheckPrivileges(plan.FirstRun.Unprivileged);
+        var doubtful = plan.FirstRun.Doubtful;
         string?[] signs =
         [
             lacking > 0 ? $"lacks {HumanFormat.Count(lacking)} of its {HumanFormat.Of(lacking + found, "file")}" : null,
             lacksDirectory ? $"has no directory {directory.Path}" : null,
-            older > 0 ? $"has an older state of {HumanFormat.Of(older, "file")}" : null,
+            older > doubtful ? $"has an older state of {HumanFormat.Of(older - doubtful, "file")}" : null,
+            doubtful > 0 ? $"has {HumanFormat.Of(doubtful, "file")} that may lack what was saved last" : null,
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
-            + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. {plan.FirstRun.Limit}"
+            + $"{(older > doubtful || (lacking > 0 && hasOlderDirectories) ? ", as if it was restored from an older copy" : "")}; nothing was changed. {plan.FirstRun.Limit}"
             + (plan.FirstRun.MassChange is { } run
                 ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run and that one. Only if that change was intended, run: {command}"
                 : $"If these are your own changes, approve the run. To get them back, run: {command}");

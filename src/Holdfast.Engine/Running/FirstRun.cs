@@ -91,7 +91,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                     Finding.OlderThanBackup,
                     Severity.Info,
                     path,
-                    "the backup has a later state of it"
+                    _writtenSince.Contains(path)
+                        ? "it differs from the saved file, and may not have been made from it"
+                        : "the backup has a later state of it"
                 )),
         ];
         var source = request.Source!.Facts.Name;
@@ -104,7 +106,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         var limit =
             _writtenSince.Overlaps(_older.Keys)
-                ? "Some of them may be newer work, or files of a new installation. These need --force, so look at them first: holdfast findings. "
+                ? "Look at them first: holdfast findings. A file that was restored and then edited needs only the approval; one that a new installation has made needs a restore with --force. "
             : _hasStricter
                 ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
             : "";
@@ -112,6 +114,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
             Limit = limit,
+            Doubtful = _writtenSince.Count(_older.ContainsKey),
             Unprivileged = _unprivileged,
             MassChange = (
                 await Questions.FindMassChangeAsync(state, pair.Job, request.Destination.Facts, cancellation)
