@@ -286,6 +286,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
             Known = isKnown
                 ? token => Tree.ReadAsync(scope, token).Select(saved => saved.Row.AsSeen(saved.Row.Destination))
                 : null,
+            SubstitutesNames = Tree.Parts.All(part => part.Copy.Pair.Entries == 0),
         };
         var special = new HashSet<TreePath>();
         var files = ListsStore ? _store.ListAsync(listing, cancellation) : AsyncEnumerable.Empty<Entry>();

@@ -66,6 +66,9 @@ public sealed record ListRequest(Scope Scope, FilterSet Filters)
     /// </summary>
     public Func<Entry, bool>? WantsXattrs { get; init; }
 
+    /// <summary>Whether entries whose names cannot be decrypted get substitute names, under which they can be read.</summary>
+    public bool SubstitutesNames { get; init; }
+
     /// <summary>Whether the caller changes metadata during the listing, only of entries that were already returned.</summary>
     public bool IsBasisOfChanges { get; init; }
 

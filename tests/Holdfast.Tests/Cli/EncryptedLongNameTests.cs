@@ -65,6 +65,23 @@ public sealed class EncryptedLongNameTests : IDisposable
         Assert.Equal([$"{Folder}/{Name}=first"], _stage.Tree("back"));
     }
 
+    [Fact]
+    public async Task A_copy_without_the_hidden_directory_restores_them_under_substitutes()
+    {
+        await BeginAsync();
+        _stage.Write($"data/{Folder}/short", "second");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("one/.holdfast"), true);
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--key", "key", "--to", "./back");
+
+        Assert.Collection(
+            _stage.Tree("back"),
+            file => Assert.Matches(@"^long-\w+ \(name lost\)/long-\w+ \(name lost\)=first$", file),
+            file => Assert.Matches(@"^long-\w+ \(name lost\)/short=second$", file)
+        );
+    }
+
     private async Task BeginAsync()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

@@ -18,6 +18,7 @@ internal sealed partial class CompressedStore : IReadbackStore
         var known = request.Known;
         var inside = new ListRequest(scope, FilterSet.Empty)
         {
+            SubstitutesNames = request.SubstitutesNames,
             Known = known is null ? null : token => InnerAsync(known(token), token),
             LeavesOut = request.LeavesOut,
             IsBasisOfChanges = request.IsBasisOfChanges,

@@ -111,6 +111,8 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
 
         void Add(Entry there)
         {
+            if (request.SubstitutesNames)
+                _paths.Substitute(there.Path);
             if (
                 _entries.Open(there) is { } entry
                 && !(entry.IsDirectory && LongNames.IsOverflow(there.Path))

@@ -10,8 +10,11 @@ namespace Holdfast.Adapters.Stores.Encrypted;
 internal sealed class PathCipher(NameCipher? names, bool shortens = false)
 {
     private const int MaxRemembered = 20_000;
+    private const int LongestSubstitute = 200;
     private readonly ConcurrentDictionary<TreePath, TreePath> _closed = new();
     private readonly ConcurrentDictionary<TreePath, TreePath?> _opened = new();
+    private readonly ConcurrentDictionary<TreePath, TreePath> _substitutes = new();
+    private readonly ConcurrentDictionary<TreePath, TreePath> _substituted = new();
 
     /// <summary>Whether names are encrypted.</summary>
     public bool IsOn => names is not null;
@@ -23,6 +26,7 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     public TreePath Close(TreePath path)
     {
         if (names is null || path.IsRoot) return path;
+        if (_substituted.TryGetValue(path, out var unnamed)) return unnamed;
         var name = LongNames!.Close(path.Name);
         var stored = CloseDirectory(path.Parent).Child(name);
         return stored.Bytes.Length <= LongNames.LongestPath || path.Parent.IsRoot ? stored : LongNames.OverflowOf(path.Parent).Child(name);
@@ -32,8 +36,20 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     public TreePath? Open(TreePath path)
     {
         if (names is null || path.IsRoot) return path;
+        if (_substitutes.TryGetValue(path, out var substitute)) return substitute;
         if (LongNames.IsOverflow(path)) return LongNames!.DirectoryOf(path);
         return OpenDirectory(path.Parent) is { } above && LongNames!.Open(path.Name) is { } name && IsName(name) ? above.Child(name) : null;
+    }
+
+    /// <summary>Gives substitutes to the names in a stored path that cannot be decrypted. Contents do not depend on names.</summary>
+    public TreePath Substitute(TreePath stored)
+    {
+        if (Open(stored) is { } known) return known;
+        var above = Substitute(stored.Parent);
+        if (Open(stored) is { } inside) return inside;
+        var path = above.Child([.. stored.Name[..Math.Min(stored.Name.Length, LongestSubstitute)], .. " (name lost)"u8]);
+        (_substitutes[stored], _substituted[path]) = (path, stored);
+        return path;
     }
 
     /// <summary>Encrypts the target of a link.</summary>
