@@ -58,12 +58,13 @@ internal sealed class TreeRemover(TreeRoot root)
     // directory shrinks under reading, so it is read until it holds nothing more.
     private List<TreePath> Empty(TreePath path, CancellationToken cancellation)
     {
-        using var directory = OpenForListing(path);
-        if (ProtectionOf(directory.Number, ""u8, At.EmptyPath, out _) is not 0 and var flags)
-            SystemCallException.Check(root.Calls.RemoveFlags(directory.Number, flags), "ioctl", path);
         var below = new List<TreePath>();
         while (true)
         {
+            // sshfs lists nothing after a rewind.
+            using var directory = OpenForListing(path);
+            if (ProtectionOf(directory.Number, ""u8, At.EmptyPath, out _) is not 0 and var flags)
+                SystemCallException.Check(root.Calls.RemoveFlags(directory.Number, flags), "ioctl", path);
             var removed = false;
             below.Clear();
             _reader.Begin(directory.Number);
@@ -77,7 +78,6 @@ internal sealed class TreeRemover(TreeRoot root)
                 removed |= result >= 0;
             }
             if (!removed) return below;
-            SystemCallException.Check(root.Calls.LSeek(directory.Number, 0, Whence.Start), "lseek", path);
         }
     }
 

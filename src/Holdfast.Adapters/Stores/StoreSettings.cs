@@ -58,6 +58,9 @@ public sealed record StoreSettings
     /// <summary>Whether a <c>.holdfast</c> of any owner and mode is read, because the user has named the store as a backup.</summary>
     public bool ReadsForeign { get; init; }
 
+    /// <summary>Whether runs write to it, although it may only be read now.</summary>
+    public bool IsDestination { get; init; }
+
     /// <summary>Whether the copies that are written stay accessible to the writing account, whatever modes their originals have.</summary>
     public bool KeepsOwnAccess { get; init; }
 

@@ -46,6 +46,20 @@ internal sealed class FileSystemProbe(TreeRoot root)
         };
     }
 
+    /// <summary>
+    /// The same for a directory that runs write to. A server can give their files to another account, as NFS does for
+    /// root: that is the owner of the store's own directory.
+    /// </summary>
+    public FileSystemTraits LookAtDestination()
+    {
+        var known = Look();
+        return !ReferenceEquals(known, FileSystemTraits.Complete)
+            && _calls.StatX(root.Number, TreeNames.Own, At.SymlinkNoFollow, EntryStat.Mask, out var own) >= 0
+            && own.Uid != (uint)_calls.GetEuid()
+            ? known with { NewOwner = own.Uid }
+            : known;
+    }
+
     /// <summary>Examines it, and tries what cannot be known otherwise in a temporary directory. If that cannot be created, a run will report why.</summary>
     /// <param name="name">An unused name for the directory.</param>
     public FileSystemTraits Try(string name)

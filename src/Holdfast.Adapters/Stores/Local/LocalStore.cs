@@ -198,7 +198,8 @@ public sealed partial class LocalStore
             try
             {
                 var probe = new FileSystemProbe(root);
-                var traits = options.Writable ? probe.Try($"probe-{options.NewId():N}") : probe.Look();
+                var traits = options.Writable ? probe.Try($"probe-{options.NewId():N}")
+                    : options.IsDestination ? probe.LookAtDestination() : probe.Look();
                 if (!traits.IsLimited) return (root, traits);
                 var variants = traits.MapsNames ? new CaseVariants(calls, root.Number) : null;
                 var limited = Open(new PortableCalls(calls, root.Device, traits, variants));

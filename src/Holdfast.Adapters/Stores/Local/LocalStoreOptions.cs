@@ -22,6 +22,9 @@ public sealed record LocalStoreOptions
     /// <summary>See <see cref="StoreSettings.ReadsForeign"/>.</summary>
     public bool ReadsForeign { get; init; }
 
+    /// <summary>See <see cref="StoreSettings.IsDestination"/>.</summary>
+    public bool IsDestination { get; init; }
+
     /// <summary>See <see cref="StoreSettings.KeepsOwnAccess"/>.</summary>
     public bool KeepsOwnAccess { get; init; }
 

@@ -208,6 +208,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         IsOfBackup = job is { KindInfo.KeepsVersions: true },
         SavesInnerStore = !writable && job is not null && BacksUp(job, store) ? directory => !IsWritten(store, directory) : null,
         ReadsForeign = config.IsOfLocation,
+        IsDestination = config.Jobs.Any(one => one.To.Contains(store.Name)) || !config.Jobs.Any(one => one.Sources.Contains(store.Name)),
         MinDeltaSize = job?.MinDeltaSize,
         Compresses = writable && job?.KindInfo.RemovesSource == true && job.To.Contains(store.Name),
         BlockLists = BlockLists,

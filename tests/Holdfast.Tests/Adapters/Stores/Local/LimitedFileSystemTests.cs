@@ -52,6 +52,23 @@ public sealed class LimitedFileSystemTests : IDisposable
     }
 
     [Theory]
+    [InlineData("nfs", true, true)]
+    [InlineData("nfs", false, false)]
+    [InlineData("complete", true, false)]
+    public async Task A_destination_whose_server_maps_root_to_another_user_can_be_read(string kind, bool isDestination, bool isMarked)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        var (disk, options) = (_directory.Make("disk"), new LocalStoreOptions { Writable = true, IsDestination = isDestination });
+        if (kind == "nfs") options = options with { Calls = new LimitedFileSystemCalls(LimitedFileSystem.Nfs) };
+        await using (var written = LocalStore.Open("disk", disk, options)) await (await written.TryLockAsync(Cancellation))!.DisposeAsync();
+        Tools.Run("chown", "-R", "65534", disk);
+
+        await using var store = LocalStore.Open("disk", disk, options with { Writable = false });
+
+        Assert.Equal((isMarked, false), (StoreFacts.IsMarker(store.Facts.Uuid), store.Facts.HasTrustedCatalogs));
+    }
+
+    [Theory]
     [InlineData("exfat", 255, 0, true)]
     [InlineData("exfat", 0, 100, false)]
     [InlineData("smb", 200, 20, false)]

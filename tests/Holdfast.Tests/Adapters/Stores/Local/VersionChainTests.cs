@@ -53,6 +53,17 @@ public sealed class VersionChainTests : IDisposable
     }
 
     [Fact]
+    public void A_tree_is_removed_where_a_directory_cannot_be_rewound()
+    {
+        File.WriteAllText(Path.Combine(_directory.Make("tree/inner"), "../file"), "");
+        using var root = TreeRoot.Open(new WithoutRewinding(), System.Text.Encoding.UTF8.GetBytes(_directory.Path), MountRule.Skip);
+
+        new TreeRemover(root).Remove(TreePath.From("tree"), Cancellation);
+
+        Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
+    }
+
+    [Fact]
     public async Task The_only_version_of_a_file_and_small_linked_or_open_files_remain_as_they_are()
     {
         await using var lab = await Fixture.OpenAsync(_directory.Make("a"));
