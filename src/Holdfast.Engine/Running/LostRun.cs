@@ -198,13 +198,15 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var trash = request.Destination.GetCapability<ITrashStore>();
         var (outcomes, missing, unknown) = (new List<Outcome>(), new List<BaselineEntry>(), new List<Entry>());
         var (touched, alike) = (new HashSet<TreePath> { TreePath.Root }, new List<(BaselineEntry Row, Entry Found)>());
-        var isSameDisk = false;
+        var (isSameDisk, tops) = (false, new HashSet<TreePath>());
         await foreach (var (row, found) in JoinAsync(pair, cancellation))
         {
             if (row is null && found is { Kind: not EntryKind.Special, Path.IsRoot: false })
                 unknown.Add(found);
             if (row is null || row.Path.IsRoot)
                 continue;
+            if (row is { IsDirectory: true, Path.Depth: 1 })
+                tops.Add(row.Path);
             if (found is not null && IsCopy(found, row))
             {
                 isSameDisk |= !row.IsDirectory && found.Inode != 0;
@@ -236,17 +238,30 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             if (await copies.TakeAsync(row, cancellation) is { } file)
                 outcomes.Add(Done(row, file, "found under another name"));
         }
+        var isEncrypted = request.Destination.GetCapability<IEncryptedStore>() is not null;
+        var displaced = outcomes
+            .Select(one => one.Operation.Baseline!)
+            .Select(row => (row.Size, row.Destination.Mtime))
+            .ToHashSet();
         outcomes.AddRange(
-            FindAdded(outcomes, missing, unknown, await FindNewAsync(pair, unknown, isSameDisk, cancellation))
+            FindAdded(outcomes, missing, unknown, await FindNewAsync(pair, unknown, IsOwn, cancellation))
         );
         return outcomes;
+
+        // A file with an old time can be new too. Servers have no status times, and a copy of the disk has other ones.
+        bool IsOwn(Entry entry) =>
+            isSameDisk && entry.Ctime != 0
+                ? entry.Ctime >= Nanoseconds(last.Started)
+                : isEncrypted
+                    || (entry.IsFile && displaced.Contains((entry.Size, entry.Mtime)))
+                    || (entry.Ctime == 0 && tops.Contains(TreePath.Trusted(entry.Path.Top.ToArray())));
     }
 
     // New files of a backup that no other job writes to. Without them, the files that it replaced may be of no use.
     private async Task<HashSet<TreePath>> FindNewAsync(
         SyncPair pair,
         List<Entry> unknown,
-        bool isSameDisk,
+        Func<Entry, bool> isOwn,
         CancellationToken cancellation
     )
     {
@@ -259,21 +274,18 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             || await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [var before]
         )
             return [];
-        // A copy of the disk has other status times.
         return
         [
             .. unknown
-                .Where(entry =>
-                    entry.Mtime >= Nanoseconds(before.Time) || (isSameDisk && entry.Ctime >= Nanoseconds(last.Started))
-                )
+                .Where(entry => entry.Mtime >= Nanoseconds(before.Time) || isOwn(entry))
                 .Where(entry => request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included)
                 // A new configuration may lack the job that wrote them.
                 .Where(entry => TreePath.Show(entry.Path.Top) != ReservedDirectory.SelfBackups)
                 .Select(entry => entry.Path),
         ];
-
-        static long Nanoseconds(DateTimeOffset moment) => moment.ToUnixTimeSeconds() * 1_000_000_000;
     }
+
+    private static long Nanoseconds(DateTimeOffset moment) => moment.ToUnixTimeSeconds() * 1_000_000_000;
 
     // What is new, or took the place of something that the run removed or renamed, with the directories of these.
     // Other unknown entries may be somebody else's.
