@@ -86,6 +86,12 @@ class Names:
     def name(self, text):
         return self.siv.decrypt(unbase32(text), [b"name"])
 
+    def opens(self, text):
+        try:
+            return self.is_short(text) or bool(self.name(text))
+        except FAILURES:
+            return False
+
     def long_name(self, keys, text, folders):
         files = [path for folder in folders if os.path.exists(path := os.path.join(folder, text))]
         if not files:
@@ -169,17 +175,24 @@ def open_tree(keys, names, source, target, folders=()):
     return failures
 
 
+def find_names(store, oldest, by_id):
+    """How the store has its names. Without a marker, one name that opens shows that they are encrypted."""
+    for marker in (b"marker", b"marker.copy"):
+        if os.path.exists(path := os.path.join(store, b".holdfast", marker)):
+            with open(path) as file:
+                said = json.load(file)["encryption"]
+            return Names(by_id[bytes.fromhex(said["key"])]) if said["names"] else Plain()
+    names = Names(oldest)
+    return names if any(names.opens(name) for name in os.listdir(store)) else Plain()
+
+
 def main(key_files, *rest):
     keys = [read_key(path) for path in key_files.split(",")]
     by_id = {derive(key, b"holdfast/1/key-id", b"", 8): key for key in keys}
     if rest[0] == "--file":
         return open_file(by_id, rest[1], rest[2])
     store, out = (os.fsencode(path) for path in rest)
-    path = os.path.join(store, b".holdfast", b"marker")
-    with open(path if os.path.exists(path) else path + b".copy") as marker:
-        said = json.load(marker)["encryption"]
-    names = Names(by_id[bytes.fromhex(said["key"])]) if said["names"] else Plain()
-    if failures := open_tree(by_id, names, store, out):
+    if failures := open_tree(by_id, find_names(store, keys[-1], by_id), store, out):
         sys.exit(f"entries that could not be opened: {failures}")
 
 

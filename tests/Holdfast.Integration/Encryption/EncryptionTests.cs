@@ -91,15 +91,18 @@ public sealed class EncryptionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("names: true")]
-    [InlineData("names: false")]
-    public async Task What_the_document_says_is_enough_to_get_everything_back_without_the_program(string names)
+    [InlineData("names: true", true)]
+    [InlineData("names: false", true)]
+    [InlineData("names: true", false)]
+    [InlineData("names: false", false)]
+    public async Task What_the_document_says_is_enough_to_get_everything_back_without_the_program(string names, bool hasMarker)
     {
         Assert.SkipUnless((await ShellAsync("python3 -c 'from cryptography.hazmat.primitives.ciphers.aead import AESSIV'")).Code == 0, "python3-cryptography is not installed");
         Configure(names);
         await FillAsync();
         (await _lab.RunAsync("key", "create", KeyFile)).Ended(0);
         (await _lab.RunAsync("run", "backup")).Ended(0);
+        if (!hasMarker) Directory.Delete(_lab.Copy(".holdfast"), true);
 
         (await ShellAsync($"python3 '{Script()}' '{KeyFile}' copy opened")).Ended(0);
 

@@ -82,6 +82,19 @@ public sealed class EncryptedLongNameTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task The_directory_of_a_backup_gets_no_substitute()
+    {
+        await BeginAsync();
+        Directory.CreateDirectory(_stage.Place("disk"));
+        Directory.Move(_stage.Place("one"), _stage.Place("disk/one"));
+
+        var (code, _) = await _stage.TryAsync("restore", "--backup", "./disk", "--key", "key", "--to", "./back");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Empty(Directory.Exists(_stage.Place("back")) ? _stage.Tree("back") : []);
+    }
+
     private async Task BeginAsync()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

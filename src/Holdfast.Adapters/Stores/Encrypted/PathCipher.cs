@@ -42,11 +42,13 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     }
 
     /// <summary>Gives substitutes to the names in a stored path that cannot be decrypted. Contents do not depend on names.</summary>
-    public TreePath Substitute(TreePath stored)
+    /// <returns>The path; null if one of its names was never encrypted, like the prefix of a backup.</returns>
+    public TreePath? Substitute(TreePath stored)
     {
         if (Open(stored) is { } known) return known;
-        var above = Substitute(stored.Parent);
+        if (Substitute(stored.Parent) is not { } above) return null;
         if (Open(stored) is { } inside) return inside;
+        if (!LongNames.IsIn(TreePath.Trusted(stored.Name.ToArray())) && Base32.Read(stored.Name) is not { Length: > AesSiv.Overhead }) return null;
         var path = above.Child([.. stored.Name[..Math.Min(stored.Name.Length, LongestSubstitute)], .. " (name lost)"u8]);
         (_substitutes[stored], _substituted[path]) = (path, stored);
         return path;
