@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Programs;
+using Holdfast.Adapters.Stores;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Daemon;
@@ -131,6 +132,15 @@ internal sealed partial class DaemonFacade
                 }.ListJobsAsync(cancellation),
                 HasPlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
             };
+        }
+        catch (EncryptionMismatchException e)
+            when (e.Marked is { } marked && request.KeyFiles.Count == 0 && name != request.Destination)
+        {
+            throw new CommandException(
+                ExitCode.StoreUnavailable,
+                $"{change.Destination.Location} has a backup that is encrypted with key {marked.Key}; nothing was changed. "
+                    + "To continue it, pass --key SHEET"
+            );
         }
         // The test of the destination reports it.
         catch (StoreException)

@@ -74,7 +74,7 @@ public static class KeyFile
     {
         ArgumentNullException.ThrowIfNull(text);
         var lines = Lines(text).ToArray();
-        var version = Value(lines, "holdfast-key") ?? throw new EncryptionException("it is no key file: it has no line 'holdfast-key 1'");
+        var version = Value(lines, "holdfast-key") ?? throw new EncryptionException("it is no key file: it has no line 'holdfast-key 1'; 'holdfast key restore FILE' makes one of the four lines of a recovery sheet");
         if (version != Version.ToString(CultureInfo.InvariantCulture))
             throw new EncryptionException($"the key file has version {(version.Length > 9 ? "?" : version)}, this program knows {Version}: use a newer Holdfast");
         var id = Value(lines, "id") ?? throw new EncryptionException("the key file has no id");

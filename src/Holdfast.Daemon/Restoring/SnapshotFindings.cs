@@ -48,7 +48,7 @@ internal static class SnapshotFindings
         var message = isAlive
             ? $"run {last.Run} was saving changes meanwhile; this is snapshot {newest.Number}, the last one before it"
             : $"run {last.Run} did not end or could save nothing, so the changes after snapshot {newest.Number} are in no snapshot";
-        var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
+        var advice = $"use --everything without --at to include that, or --at {newest.Number} for this snapshot alone";
         // The lock of a machine that is gone looks alive for some minutes.
         return isAlive
             ? [new Finding(Note, Severity.Info, request.Path, message, $"if its machine is gone, {advice}")]

@@ -78,6 +78,8 @@ public sealed class BackupCommandTests : IDisposable
         Write("data/raw/1", "1");
         File.CreateSymbolicLink(At("home/photos/raw"), At("data/raw"));
         File.CreateSymbolicLink(At("home/photos/post"), "../letters");
+        Write("home/photos/a/b/c/other", "2");
+        File.CreateSymbolicLink(At("home/photos/a/b/c/deep"), At("data/raw/1"));
 
         var (_, output, error) = await RunAsync("backup", "photos", "letters", "../mnt/disk");
 
@@ -86,6 +88,7 @@ public sealed class BackupCommandTests : IDisposable
             output + error,
             StringComparison.Ordinal
         );
+        Assert.Contains($"and not the file {At("data/raw/1")}", output + error, StringComparison.Ordinal);
         Assert.DoesNotContain("photos/post", output + error, StringComparison.Ordinal);
     }
 
@@ -516,6 +519,19 @@ public sealed class BackupCommandTests : IDisposable
         var restored = await CommandLine.RunAsync(other, Suggested(sheet, "# 2."));
         Assert.True(restored.ExitCode == 0, restored.Error);
         Assert.Equal("a", Read("other/restored/photos/a.jpg"));
+    }
+
+    [Fact]
+    public async Task An_encrypted_backup_is_not_continued_without_its_sheet()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        LoseSettings();
+
+        var (exitCode, _, error) = await RunAsync("backup", "photos", "../mnt/disk", "--encrypt");
+
+        Assert.Equal(6, exitCode);
+        Assert.Contains("To continue it, pass --key SHEET", error, StringComparison.Ordinal);
+        Assert.False(File.Exists(Config));
     }
 
     [Fact]
