@@ -106,7 +106,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         var limit =
             _writtenSince.Overlaps(_older.Keys)
-                ? "Look at them first: holdfast findings. A file that was restored and then edited needs only the approval; one that a new installation has made needs a restore with --force. "
+                ? "Look at them first: holdfast findings. A file that was restored and then edited needs only the approval; others, such as those of a new installation, need --force. "
             : _hasStricter
                 ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
             : "";
