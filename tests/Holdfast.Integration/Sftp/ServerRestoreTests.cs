@@ -44,6 +44,35 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Files_with_old_times_that_a_lost_run_has_sent_come_back()
+    {
+        Configure("from: lab, to: server");
+        const string Old = "cd \"$1\"; mkdir -p shoot; echo $3 > $2; touch -d 2020-01-0$4 $2";
+        Shell.Run(Old, _lab.Source(""), "first", "best", "1");
+        Shell.Run(Old, _lab.Source(""), "shoot/1", "one", "2");
+        (await _lab.RunAsync("run")).Ended(0);
+        var written = Directory.GetFiles($"{_server.Root}/.holdfast/catalog");
+        Shell.Run("cd \"$1\"; cp -p first best; echo another > first", _lab.Source(""));
+        Shell.Run(Old, _lab.Source(""), "shoot/2", "imported", "3");
+        (await _lab.RunAsync("run")).Ended(0);
+        File.Delete(Directory.GetFiles($"{_server.Root}/.holdfast/catalog").Except(written).Single());
+        Shell.Run(
+            "cd \"$1\"/.holdfast; rm -r catalog-copy writers/*.newest; echo theirs > ../note; touch -d 2020-01-04 ../note",
+            _server.Root
+        );
+        Shell.Run("rm -r \"$1\"/* \"$2\"", _lab.Source(""), _lab.StateDirectory);
+        await _lab.RunAsync("restore", "lab:.", "--from", "server", "--at", "1");
+        (await _lab.RunAsync("run")).Ended(3);
+
+        await _lab.RunAsync("restore", "lab:.", "--from", "server", "--at", "last", "--update");
+
+        Assert.Equal(
+            "best:best\nfirst:another\nshoot/1:one\nshoot/2:imported\n",
+            Shell.Run("cd \"$1\"; grep -r . * | sort", _lab.Source(""))
+        );
+    }
+
+    [Fact]
     public async Task An_outdated_file_with_the_right_size_and_time_is_not_taken_for_the_copy()
     {
         Configure("from: lab, to: server");
