@@ -84,7 +84,7 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
 
     /// <summary>The text of a sheet of which only the key was typed.</summary>
     public static string TypedSheetOf(EncryptionKey key) =>
-        KeyFile.WriteWithComment(key, $"{SheetTitle}, typed from paper. Whoever has it can read the backup.");
+        KeyFile.WriteWithComment(key, $"{SheetTitle}, typed from paper. Anyone who has this file can read the backup.");
 
     /// <summary>The text of a recovery sheet. It is a key file, so that a copy of it opens the backup as it is.</summary>
     /// <param name="key">The key.</param>

@@ -253,7 +253,7 @@ internal sealed class RecordedNames
         bool IsSame(BaselineEntry row) => HasKept(account, row, now);
     }
 
-    // Whoever corrects the numbers replaces them. Adding or removing another account corrects none.
+    // A repair replaces ids. An entry whose ACL only gained or lost other accounts is not repaired yet.
     private static bool HasKept(AccountId account, BaselineEntry earlier, BaselineEntry now)
     {
         if (OwnerOf(earlier) != OwnerOf(now))
