@@ -39,6 +39,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The most findings with that code that a run reports.</summary>
     public const int MaxOlderThanBackup = 100;
 
+    /// <summary>The code of files that replace saved ones from which they may not have been made.</summary>
+    public const string EditedSinceRestore = "edited-since-restore";
+
     /// <summary>The code of mount points whose file systems are left out.</summary>
     public const string MountSkipped = "mount-skipped";
 

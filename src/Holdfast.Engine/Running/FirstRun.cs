@@ -21,6 +21,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly Fidelity _common = request.CommonFidelity;
     private readonly Dictionary<TreePath, BaselineEntry> _lacking = [];
     private readonly Dictionary<TreePath, BaselineEntry> _older = [];
+    private readonly Dictionary<TreePath, BaselineEntry> _unproven = [];
     private readonly HashSet<TreePath> _withOlderMetadata = [];
     private readonly HashSet<TreePath> _undeleted = [];
     private readonly HashSet<TreePath> _writtenSince = [];
@@ -36,6 +37,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
 
     /// <summary>Files that show the source to be older. The next run knows them by these, whatever was written since.</summary>
     public IReadOnlyList<Finding> Findings { get; private set; } = [];
+
+    /// <summary>Edited files that replace saved states which the source may never have had.</summary>
+    public IReadOnlyList<Finding> Notes { get; private set; } = [];
 
     /// <param name="vanished">Number of files of the backup that the source does not have under their names.</param>
     /// <param name="plan">Reads the operations of the run.</param>
@@ -62,10 +66,12 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
         var installed = _installed.All.ToDictionary(file => file.Path, file => file.Wanted!);
+        foreach (var file in _installed.Unproven.Where(_ => last is [{ Number: > 1 }]))
+            _unproven[file.Path] = file.Wanted!;
         vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
-        if (_lacking.Count + _older.Count + _undeleted.Count + installed.Count > 0)
+        if (_lacking.Count + _older.Count + _undeleted.Count + installed.Count + _unproven.Count > 0)
             await DismissRestoredAsync(installed, cancellation);
         foreach (var (name, saved) in installed)
         {
@@ -96,6 +102,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                         : "the backup has a later state of it"
                 )),
         ];
+        Notes = [.. _unproven.Keys.Take(Finding.MaxOlderThanBackup).Select(path => Replaces(path, last[0]))];
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.
         var backup =
@@ -132,6 +139,16 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 .MaxBy(one => one.Files),
         };
     }
+
+    private Finding Replaces(TreePath path, Snapshot last) =>
+        new(
+            Finding.EditedSinceRestore,
+            Severity.Info,
+            path,
+            "it was edited since it came back, and replaces the saved file",
+            $"if it came from an older backup, snapshot {last.Number} has work that it lacks. "
+                + $"To keep that: holdfast pin {request.Destination.Facts.Name} {last.Number}"
+        );
 
     private async Task CollectAsync(Operation[] operations, OlderStates states, CancellationToken cancellation)
     {
@@ -285,6 +302,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 var path = SourceList.Join(top, outcome.Operation.Path);
                 Dismiss(_lacking, path, file, outcome.Hash);
                 Dismiss(_older, path, file, outcome.Hash);
+                Dismiss(_unproven, path, file, outcome.Hash);
                 if (outcome.Operation.Kind is OperationKind.Create or OperationKind.Replace)
                     installed.Remove(path);
                 // A restore without a snapshot returns deleted files too, but no directory of an earlier time.

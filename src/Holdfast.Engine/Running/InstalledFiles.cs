@@ -17,9 +17,20 @@ public sealed class InstalledFiles
     private readonly List<ComparedEntry> _candidates = [];
     private readonly Dictionary<TreePath, bool> _isNew = [];
     private long _firstKnown = long.MaxValue;
+    private long _latestKnown = long.MinValue;
 
     /// <summary>Those among all entries that were added. A plan can have several operations for one of them.</summary>
     public IEnumerable<ComparedEntry> All => _candidates.Where(IsInstalled).DistinctBy(file => file.Path);
+
+    /// <summary>
+    /// The edited files that were saved after all files which came back unchanged. They may as well have come from an
+    /// older backup.
+    /// </summary>
+    public IEnumerable<ComparedEntry> Unproven =>
+        _candidates
+            .Where(file => file.Wanted!.PlacedAt > _latestKnown)
+            .Where(file => _latestKnown > long.MinValue || _isNew.GetValueOrDefault(file.Entry.Path.Parent))
+            .DistinctBy(file => file.Path);
 
     /// <summary>Whether an entry is another one than that which was saved under its name.</summary>
     public static bool IsAnother(Entry entry, BaselineEntry saved) =>
@@ -30,6 +41,8 @@ public sealed class InstalledFiles
     {
         if (compared is not { Entry: { Btime: not 0 } entry, Wanted: { } saved })
             return;
+        if (entry.IsFile && age == EntryAge.Same && IsAnother(entry, saved))
+            _latestKnown = Math.Max(_latestKnown, saved.PlacedAt);
         if (entry.IsDirectory)
             _isNew[entry.Path] = IsAnother(entry, saved);
         else if (entry.IsFile && age is EntryAge.Same or EntryAge.Older or EntryAge.Stricter)

@@ -81,7 +81,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 continue;
             foreach (var run in runs.OrderDescending(StringComparer.Ordinal).Take(MaxUnknownRuns))
             {
-                if (await trash!.FindAsync(run, Was(row), cancellation) is not { } place)
+                if (await FindDisplacedAsync(trash!, run, row, null, cancellation) is not { } place)
                     continue;
                 found.Add((run, Done(row, null, "found in the trash") with { TrashPath = place }));
                 break;
@@ -219,7 +219,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                     touched.Add(row.Path);
                 continue;
             }
-            if (trash is not null && await trash.FindAsync(last.Run, Was(row), cancellation) is { } place)
+            if (trash is not null && await FindDisplacedAsync(trash, last.Run, row, found, cancellation) is { } place)
                 outcomes.Add(Done(row, found, "found in the trash") with { TrashPath = place });
             else if (found is null)
                 missing.Add(row);
@@ -254,7 +254,23 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 ? entry.Ctime >= Nanoseconds(last.Started)
                 : isEncrypted
                     || (entry.IsFile && displaced.Contains((entry.Size, entry.Mtime)))
-                    || (entry.Ctime == 0 && tops.Contains(TreePath.Trusted(entry.Path.Top.ToArray())));
+                    || tops.Contains(TreePath.Trusted(entry.Path.Top.ToArray()));
+    }
+
+    // A copy of the disk has other inode numbers.
+    private static async ValueTask<TreePath?> FindDisplacedAsync(
+        ITrashStore trash,
+        string run,
+        BaselineEntry row,
+        Entry? found,
+        CancellationToken cancellation
+    )
+    {
+        var place = await trash.FindAsync(run, Was(row), cancellation);
+        var looksSame = found is not null && (found.Size, found.Mtime) == (row.Size, row.Destination.Mtime);
+        return place is null && !looksSame && row is { IsDirectory: false, Destination.Inode: not 0 }
+            ? await trash.FindAsync(run, Was(row) with { Inode = 0 }, cancellation)
+            : place;
     }
 
     // New files of a backup that no other job writes to. Without them, the files that it replaced may be of no use.

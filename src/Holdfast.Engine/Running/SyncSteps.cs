@@ -248,7 +248,12 @@ internal sealed class SyncSteps(
         var (source, destination) = (request.Source?.Facts, request.Destination.Facts);
         var isFull = plan is not null && request.Scope.IsAll;
         var run = ResultOf(plan, held);
-        IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. Recorder.Findings];
+        IReadOnlyList<Finding> findings =
+        [
+            .. plan?.Findings ?? [],
+            .. plan?.FirstRun?.Notes ?? [],
+            .. Recorder.Findings,
+        ];
         if (pair is not null && !request.IsReadOnly)
         {
             if (request.Scope.IsAll)

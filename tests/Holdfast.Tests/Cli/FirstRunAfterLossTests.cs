@@ -65,6 +65,57 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         await _stage.DayAsync();
     }
 
+    [Theory]
+    [InlineData("1", true)]
+    [InlineData("2", false)]
+    public async Task An_edited_file_is_named_unless_the_source_is_known_to_have_had_its_saved_state(
+        string restored,
+        bool isNamed
+    )
+    {
+        WriteFiles(20);
+        await _stage.DayAsync();
+        _stage.Write("data/f0", "what only the later snapshot has");
+        if (!isNamed)
+            _stage.Write("data/f1", "saved with it");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", restored, "--to", "./back");
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.Move(_stage.Place("back"), _stage.Place("data"));
+        LoseState();
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        _stage.Write("data/f0", "what was written after the restore, at some length");
+
+        var output = await _stage.RunAsync(ExitCode.Done, "run");
+
+        Assert.Equal(isNamed, output.Contains("holdfast pin one 2", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Files_that_a_lost_run_has_saved_come_back_from_a_copy_of_the_disk()
+    {
+        _stage.Write("data/first", "best");
+        _stage.Write("data/shoot/1", "one");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/first", "another");
+        _stage.Write("data/shoot/2", "imported");
+        File.SetLastWriteTimeUtc(_stage.Place("data/shoot/2"), DateTime.UnixEpoch.AddYears(30));
+        await _stage.DayAsync();
+        var newest = _stage.Tree("data");
+        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+        const string Copy =
+            "cd \"$0\"; rm -r one/.holdfast/catalog-copy one/.holdfast/writers/*.newest data/*; cp -a one copy; rm -r one; mv copy one";
+        Tools.Run("sh", "-ec", Copy, _stage.Place(""));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--at", "1");
+        await _stage.RunAsync(ExitCode.Refused, "run");
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--from", "one", "--at", "last", "--update");
+
+        Assert.Equal(newest, _stage.Tree("data"));
+    }
+
     [Fact]
     public async Task An_approval_ends_the_question()
     {

@@ -93,7 +93,7 @@ internal sealed class Trash(LocalTree tree)
         using var kept = new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", place));
         var entry = EntryStat.Of(tree.Calls, kept.Number, place, out _);
         if (entry.Kind != was.Kind) return null;
-        return was.IsDirectory || (entry.Inode == was.Inode && (was.Inode != 0 || EntryIdentity.IsSame(was, entry))) ? place : null;
+        return was.IsDirectory || (was.Inode != 0 ? entry.Inode == was.Inode : EntryIdentity.IsSame(was, entry with { Inode = 0 })) ? place : null;
     }
 
     /// <summary>Moves an entry from the trash to a free name.</summary>
