@@ -86,6 +86,9 @@ internal static class EntryRecord
     /// <summary>The name in a record.</summary>
     public static ReadOnlySpan<byte> Name(ReadOnlySpan<byte> record) => record.Slice(Head, MemoryMarshal.Read<Fields>(record).Name);
 
+    /// <summary>Whether a record is that of a symbolic link.</summary>
+    public static bool IsLink(ReadOnlySpan<byte> record) => MemoryMarshal.Read<Fields>(record).Kind == EntryKind.Symlink;
+
     /// <summary>Reads a whole record.</summary>
     /// <param name="record">Its bytes.</param>
     /// <param name="path">The path that its name stands for.</param>

@@ -103,6 +103,8 @@ internal sealed class FilePacker
 
         public override TreePath First => directory.Child(EntryRecord.Name(records));
 
+        public override IEnumerable<Entry> Links => Read(onlyLinks: true);
+
         public override byte[] ComputeDigest()
         {
             var digest = SHA256.HashData(records);
@@ -110,17 +112,19 @@ internal sealed class FilePacker
             return digest;
         }
 
-        public override ValueTask<List<Entry>> UnpackAsync(CancellationToken cancellation)
+        public override ValueTask<List<Entry>> UnpackAsync(CancellationToken cancellation) => ValueTask.FromResult(Read(onlyLinks: false));
+
+        private List<Entry> Read(bool onlyLinks)
         {
-            var entries = new List<Entry>(count);
+            var entries = new List<Entry>(onlyLinks ? 0 : count);
             var rest = records.AsSpan();
             while (!rest.IsEmpty)
             {
                 var record = rest[..EntryRecord.Length(rest)];
-                entries.Add(EntryRecord.Read(record, directory.Child(EntryRecord.Name(record))));
+                if (!onlyLinks || EntryRecord.IsLink(record)) entries.Add(EntryRecord.Read(record, directory.Child(EntryRecord.Name(record))));
                 rest = rest[record.Length..];
             }
-            return ValueTask.FromResult(entries);
+            return entries;
         }
     }
 }

@@ -131,7 +131,7 @@ internal sealed class PlanBuilder : IPlanSink
         if (_request.Source is { Facts.Fidelity.Mode: true } source && listing.Scope.Items?.Any(item => item.Path.IsRoot || LostAndFound.MayBe(TreePath.Root.Child(item.Path.Top), null)) != false)
             listing = listing with { IncludesLostAndFound = await source.StatAsync(LostAndFound.AtTop, cancellation) is { IsDirectory: true } };
         await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation,
-            _request.TrustsRecords) { Skipped = SawDestination };
+            _request.TrustsRecords) { Skipped = SawSettled };
         await using var inspections = new InspectionQueue(_inspector);
         var differ = new Differ(new DiffOptions(_common, _request.IncludesSettled)
         {
@@ -238,6 +238,7 @@ internal sealed class PlanBuilder : IPlanSink
         if (entry.IsUnexamined) ReportUnexamined(entry, _request.Source!);
         SawChanges |= entry is { IsUnexamined: true, Unlisted: null };
         _sourceNames?.Saw(entry);
+        if (entry.Kind == EntryKind.Symlink) SawLink(entry);
         if (entry is not { IsMountPoint: true, Path.IsRoot: false }) return ValueTask.CompletedTask;
         _fileSystems.Add(entry.Path);
         // Recorded before anything below it is copied: when the disk is missing at the next run, its files are not taken for deleted.
@@ -252,8 +253,14 @@ internal sealed class PlanBuilder : IPlanSink
         _request.Progress.SawEntries(1);
     }
 
-    private void SawDestination(PackedFiles files)
+    private void SawLink(Entry link)
     {
+        if (_request.ExamineLink?.Invoke(link) is { } finding) Report(finding);
+    }
+
+    private void SawSettled(PackedFiles files)
+    {
+        foreach (var link in files.Links) SawLink(link);
         _topLevels.Saw(files.First, files.Count);
         _request.Progress.SawEntries(files.Count);
     }

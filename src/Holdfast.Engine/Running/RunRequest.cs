@@ -103,6 +103,9 @@ public sealed record RunRequest
     /// <summary>Findings from before the run started, which are reported with its own.</summary>
     public IReadOnlyList<Finding> Noted { get; init; } = [];
 
+    /// <summary>Tells what people should know about a link of the source; optional.</summary>
+    public Func<Entry, Finding?>? ExamineLink { get; init; }
+
     /// <summary>Whether it copies for a job that people have configured, whose choice of stores is examined.</summary>
     public bool IsOfJob { get; init; }
 

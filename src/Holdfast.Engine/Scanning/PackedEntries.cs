@@ -25,6 +25,9 @@ public abstract class PackedFiles : PackedEntries<Entry>
     /// <summary>The first of them.</summary>
     public abstract TreePath First { get; }
 
+    /// <summary>The symbolic links among them.</summary>
+    public abstract IEnumerable<Entry> Links { get; }
+
     /// <summary>SHA-256 of all that the listing tells about them.</summary>
     public abstract byte[] ComputeDigest();
 }

@@ -96,7 +96,7 @@ internal sealed class PairScan : IAsyncDisposable
     /// <summary>The next entry of the destination; null at the end.</summary>
     public Entry? Destination => _destination.Head ?? (_isRecorded is null ? null : AsRecorded());
 
-    /// <summary>Called for files of the destination that are skipped because they are still settled.</summary>
+    /// <summary>Called for files of the source that are skipped because they are still settled.</summary>
     public Action<PackedFiles>? Skipped { get; init; }
 
     /// <summary>Files that were compared one by one, and all found settled. The caller may take them out.</summary>
@@ -188,7 +188,7 @@ internal sealed class PairScan : IAsyncDisposable
                     _counts.BaselineFiles += recorded.Count;
                     _counts.SourceFiles += recorded.Count;
                     _counts.DestinationEntries += recorded.Count;
-                    Skipped?.Invoke(destination);
+                    Skipped?.Invoke(source);
                     await _baseline.AdvanceAsync(cancellation);
                     await _source.AdvanceAsync(cancellation);
                     await _destination.AdvanceAsync(cancellation);

@@ -93,6 +93,37 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_unchanged_link_among_many_files_is_named_once_its_target_exists()
+    {
+        for (var file = 0; file < 1500; file++)
+            Write($"home/photos/many/{file}", "");
+        File.CreateSymbolicLink(At("home/photos/many/z"), "../../../data/raw");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        await SucceedAsync("run");
+        await SucceedAsync("run");
+        Assert.DoesNotContain("only the link", await SucceedAsync("findings"), StringComparison.Ordinal);
+        Write("data/raw/1", "1");
+
+        var output = await SucceedAsync("run");
+
+        Assert.Contains($"not the files of {At("data/raw")}", output, StringComparison.Ordinal);
+        Assert.Contains("photos/many/z", await SucceedAsync("findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_run_names_the_first_links_to_unsaved_files_and_counts_the_others()
+    {
+        Write("data/raw/1", "1");
+        for (var link = 0; link < 23; link++)
+            File.CreateSymbolicLink(At($"home/photos/.{link}"), At("data/raw"));
+
+        var (_, output, error) = await RunAsync("backup", "photos", "../mnt/disk");
+
+        Assert.Equal(20, (output + error).Split("only the link is saved").Length - 1);
+        Assert.Contains("3 more notes", output + error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_state_directory_in_a_home_is_no_change_of_it()
     {
         await SucceedAsync("backup", ".", "../mnt/disk");

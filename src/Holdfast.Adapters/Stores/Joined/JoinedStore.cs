@@ -380,6 +380,8 @@ internal sealed class JoinedStore
 
         public override TreePath First => SourceList.Join(member.Directory, files.First);
 
+        public override IEnumerable<Entry> Links => files.Links.Select(member.Outside);
+
         public override byte[] ComputeDigest() => files.ComputeDigest();
 
         public override async ValueTask<List<Entry>> UnpackAsync(CancellationToken cancellation) =>

@@ -2,6 +2,7 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -10,6 +11,7 @@ internal static class AttentionReader
 {
     private const int Maximum = 10;
     private const int MaxCauses = 5;
+    private const int MaxNotes = 20;
 
     /// <summary>The row of a new run or plan, with its warnings and errors that nobody has acknowledged.</summary>
     public static async Task<RunRow> ReadAsync(Services services, RunRecord run, CancellationToken cancellation)
@@ -20,8 +22,13 @@ internal static class AttentionReader
         var known = Array.FindAll(open, one => one.Finding.Severity >= Severity.Warning);
         // Notes on how a source is read: those of a plan, and those that a run is the first to make.
         var notes = run.Planned.Concat(open.Where(one => one.Since >= run.Started).Select(one => one.Finding))
-            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or "no-source-snapshot")
-            .Select(finding => FindingRows.Of(run.Job, finding)).ToArray();
+            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or Finding.EditedSinceRestore or "no-source-snapshot")
+            .OrderBy(finding => finding.Code == Finding.LeftOut).Select(finding => FindingRows.Of(run.Job, finding)).ToArray();
+        if (notes.Length > MaxNotes)
+        {
+            var rest = new Finding(Finding.LeftOut, Severity.Info, TreePath.Root, $"{HumanFormat.Of(notes.Length - MaxNotes, "more note")}", "'holdfast findings' lists those of a run");
+            notes = [.. notes[..MaxNotes], FindingRows.Of(run.Job, rest)];
+        }
         if (notes.Length > 0) row = row with { Findings = notes };
         if (run.State != RunState.Planned)
         {

@@ -103,11 +103,14 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                     ? null
                     : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
             IsOfJob = job.CopiesFiles,
+            ExamineLink =
+                job.Kind == JobKind.Backup
+                    ? new LinkTargets(run.Services.Config, job, new SystemPathResolver()).Examine
+                    : null,
             Noted =
             [
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
                 .. await WholeFileRenewal.FindAsync(job, stores.Destination, record.Started, cancellation),
-                .. order.Scope.IsAll ? LinkedFolders.Find(run.Services.Config, job, new SystemPathResolver()) : [],
             ],
         };
 
