@@ -22,6 +22,8 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
     private readonly Statement _updateOtherNames = connection.Prepare(BaselineRows.UpdateOtherNames);
     private readonly Statement _delete = connection.Prepare(BaselineRows.Delete);
     private readonly Statement _parts = connection.Prepare("INSERT INTO parts (hash, size, hashes) VALUES (?1, ?2, ?3) ON CONFLICT DO NOTHING");
+    private readonly Statement _verified = connection.Prepare("UPDATE baseline SET verified_unix = ?3 WHERE leg = ?1 AND key = ?2");
+    private readonly Statement _verifiedLater = connection.Prepare("UPDATE baseline_updates SET verified_unix = ?3 WHERE leg = ?1 AND key = ?2");
     private readonly Statement _goneAnew = connection.Prepare("UPDATE baseline SET gone_steady = 0 WHERE leg = ?1 AND key = ?2 AND gone_unix <> ?3");
     private readonly Statement _goneOnly = connection.Prepare("UPDATE baseline SET gone_unix = ?3 WHERE leg = ?1 AND key = ?2");
     private readonly Statement _gone = connection.Prepare("UPDATE baseline SET gone_steady = (SELECT steady_unix FROM runs ORDER BY number DESC LIMIT 1) WHERE leg = ?1 AND key = ?2 AND gone_steady = 0");
@@ -88,6 +90,12 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
         if (change.IsCheckOnly)
         {
             if (StateRows.Current(connection, leg, key)?.Row is not { } current || !SavedState.HasSameContent(current, entry)) return;
+            if (!change.IsRetimed && current is { Hash: not null, IsDamaged: false } && !entry.IsDamaged && (entry.Uncopied & ~current.Uncopied & UncopiedAttributes.SourceDiffers) == 0)
+            {
+                // Checks go through the rows in their order, so these share pages.
+                if (_verifiedLater.Bind(1, leg).Bind(2, key).Bind(3, entry.VerifiedAt).Run() == 0) _verified.Bind(1, leg).Bind(2, key).Bind(3, entry.VerifiedAt).Run();
+                return;
+            }
             var copy = change.IsRetimed && current.GoneAt == entry.GoneAt ? entry.Destination : current.Destination;
             entry = current with { Hash = current.Hash ?? entry.Hash, VerifiedAt = entry.VerifiedAt, Destination = copy, Uncopied = current.Uncopied | (entry.Uncopied & UncopiedAttributes.SourceDiffers) };
         }

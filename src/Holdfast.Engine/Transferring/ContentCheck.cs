@@ -10,6 +10,9 @@ internal static class ContentCheck
     /// <summary>What to do about a source whose content has changed without its times.</summary>
     public const string SourceAdvice = "repair it with 'holdfast restore FILE --force'; if its content is right, touch it";
 
+    // No store sends a file of this size in several parts.
+    private const long SmallestPart = 64 << 10;
+
     private const string SourceDiffers = "source: content differs from the record";
 
     /// <summary>Returns a successful outcome if the content is equal, otherwise a failure that names the store with different content.</summary>
@@ -28,7 +31,7 @@ internal static class ContentCheck
         catch (StoreException e) when (e.Fault == StoreFault.Transient && recorded is not null && job.Source!.GetCapability<IRemoteStore>() is null) { source = null; }
         var isSourceChanged = source is null;
         source ??= recorded;
-        var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
+        var parts = recorded is not null && operation.Destination.Size > SmallestPart && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
         ContentHash? destination;
         // A repository is read pack by pack afterwards.
         var known = job.Destination.Facts.IsRepository ? recorded : null;
