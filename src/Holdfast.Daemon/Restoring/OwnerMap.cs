@@ -179,7 +179,7 @@ internal sealed class OwnerMap
         if (hasName && idOf(named.Name, isGroup) is { } number && (number == id || !named.IsFormer))
             return new Match(number, IsKnown: true, number == id ? null : nameOf(id, isGroup));
         if (nameOf(id, isGroup) is not { } other)
-            return new Match(id, IsKnown: !hasName);
+            return new Match(id, IsKnown: !hasName && !named.IsUnknownSpare);
         // A low number without a name is that of a service in a container, which needs it.
         var isKept = id == 0 || (!hasName && (uint)id < FirstLogin);
         return new Match(isKept ? id : named.SpareNumber, IsKnown: false, other);
@@ -209,6 +209,14 @@ internal sealed class OwnerMap
             return new Finding(Code, Severity.Info, path, message, "--numeric-owners keeps the numbers");
         }
 
+        if (named.IsUnknownSpare && other is null)
+            return new Finding(
+                Code,
+                Severity.Warning,
+                path,
+                $"the number {id} stands for a {kind} that was missing at an earlier restore; this backup lacks its name",
+                "repeat that restore from its own backup with --force, or give those files to another owner"
+            );
         if (named.IsFormer)
             return new Finding(
                 Code,

@@ -18,6 +18,9 @@ internal sealed record NamedAccount(AccountId Account, string Name)
     /// <summary>Whether the account was deleted or renamed. A later account with its name may belong to another person.</summary>
     public bool IsFormer { get; init; }
 
+    /// <summary>Whether it is a spare number of which no record tells whose it is.</summary>
+    public bool IsUnknownSpare => Name.Length == 0 && Account.Id is >= FirstSpare and < FirstSpare + SpareCount;
+
     /// <summary>Stands for the account where it is unknown. It follows from the name, so later snapshots tell whose it is.</summary>
     public int SpareNumber =>
         FirstSpare
@@ -276,7 +279,8 @@ internal sealed class RecordedNames
 
     private void NameSpareNumbers()
     {
-        var spares = All.Where(one => one.Name.Length > 0)
+        var spares = All.Concat(_inherited.Select(one => one.Named))
+            .Where(one => one.Name.Length > 0)
             .ToLookup(one => one.Account with { Id = one.SpareNumber }, one => one.Name);
         foreach (var key in _unnamed.Where(one => spares.Contains(one.Account)))
             _names.TryAdd(key, [(0, new NamedAccount(key.Account, spares[key.Account].First()))]);

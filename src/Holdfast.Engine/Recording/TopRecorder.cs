@@ -189,8 +189,12 @@ public sealed class TopRecorder
         foreach (var copy in await _state.Versions.CopiesAsync(_source.Facts.Name, cancellation))
         {
             var top = await _state.Baselines.ReadAsync(copy.Pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
-            if (top?.Extra?.Names is { } names && copy.Source == _source.Facts.Name)
-                inherited = names.Inherited.SetItems(inherited);
+            if (top?.Extra?.Names is not { } names || copy.Source != _source.Facts.Name)
+                continue;
+            // No run of this machine has compared those of an unconfirmed backup with its accounts.
+            var isOfLost = await _state.Catalogs.FindAsync(copy.Pair, cancellation) is { IsUnconfirmed: true };
+            var own = names.Names.Where(one => isOfLost && one.Value.Length > 0 && !names.Former.ContainsKey(one.Key));
+            inherited = names.Inherited.SetItems(own).SetItems(inherited);
         }
         return new RecordedSource(_location, inherited) { Inherited = inherited };
     }

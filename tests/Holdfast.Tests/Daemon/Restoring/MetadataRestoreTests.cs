@@ -623,6 +623,43 @@ public sealed class MetadataRestoreTests
         Assert.Equal(accounts, lab.Shell("back", "echo $(stat -c %u pay; getfacl -cn pay | grep -oP '^user:\\K\\d+')"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_backup_knows_whose_a_spare_number_is(bool continuesOld)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x > pay; chown 901 pay");
+        lab.Accounts[901] = "ada";
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+        lab.Accounts[901] = "admin";
+        lab.Shell("data", $"chown {new NamedAccount(default, "ada").SpareNumber} pay");
+        if (continuesOld)
+            await lab.BackUpAsync();
+        await lab.ReplaceBackupAsync();
+        await lab.BackUpAsync();
+        lab.Accounts[905] = "ada";
+
+        await lab.RestoreAsync("back");
+
+        Assert.Equal("905", lab.Shell("back", "stat -c %u pay"));
+    }
+
+    [Fact]
+    public async Task A_spare_number_whose_name_the_backup_lacks_is_reported()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", $"echo x > pay; chown {new NamedAccount(default, "ada").SpareNumber} pay");
+        await lab.BackUpAsync();
+
+        var finding = Assert.Single(await lab.RestoreAsync("back"));
+
+        Assert.Equal("owner:.", finding);
+    }
+
     [Fact]
     public async Task Entries_that_kept_the_old_number_of_their_owner_follow_that_account_under_new_names()
     {
