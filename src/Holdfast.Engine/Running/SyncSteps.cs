@@ -340,17 +340,26 @@ internal sealed class SyncSteps(
         await plan.BuildAsync(cancellation);
         if (plan.MaybeMoved.Count == 0)
             return plan;
+        var missed = plan.MaybeMoved.Select(IdentityOf).ToHashSet();
+        var found = await plan.PendingAsync(cancellation)
+            .Select(operation => operation.Source)
+            .OfType<Entry>()
+            .Select(IdentityOf)
+            .Where(identity => identity.Inode != 0 && missed.Contains(identity))
+            .ToHashSetAsync(null, cancellation);
         await state.Runs.DropPlanAsync(_run.Id, cancellation);
         var second = new RunPlan(state, request, pair, time);
         await second.BuildAsync(cancellation);
-        // What only the second scan has missed was there during this run, and may have moved again.
+        // What the first scan has found, under whichever name, was there during this run, and may have moved again.
         if (request is { KeepsVersions: true, EmptiesSource: false, Scope.IsAll: true })
         {
-            var first = plan.MaybeMoved.Select(entry => entry.Path);
+            var first = plan.MaybeMoved.Where(entry => !found.Contains(IdentityOf(entry))).Select(entry => entry.Path);
             foreach (var file in second.MaybeMoved.Where(entry => entry.IsFile).ExceptBy(first, entry => entry.Path))
                 _moving.Add(file);
         }
         return second;
+
+        static (ulong Inode, long Btime) IdentityOf(Entry entry) => (entry.Inode, entry.Btime);
     }
 
     // The plan also repeats the lost versions of earlier runs, which may be repaired by now.

@@ -81,25 +81,62 @@ public sealed class ChangingSourceTests
         var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
         await lab.RunAsync();
 
-        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
         Assert.Equal((RunState.Succeeded, 0), (run.State, run.Tally.Gone));
-        Assert.Equal(["a/1", "z/2"], await FilesAsync(2));
-        Assert.Equal(["a/1", "a/2"], await FilesAsync(3));
+        Assert.Equal(["a/1", "z/2"], await FilesAsync(lab, run, 2));
+        Assert.Equal(["a/1", "a/2"], await FilesAsync(lab, run, 3));
 
-        void Move()
-        {
-            lab.Time.Advance(TimeSpan.FromSeconds(1));
-            var disk = ((MemoryStore)lab.Source).Disk;
-            var moved = disk.Detach(disk.Find(TreePath.From("z"))!, TreePath.From($"z/{++moves}"));
-            disk.Attach(disk.Find(TreePath.From("a"))!, TreePath.From($"a/{moves}"), moved);
-        }
+        void Move() => Rename(lab, $"z/{++moves}", $"a/{moves}");
+    }
 
-        ValueTask<List<string>> FilesAsync(long snapshot) =>
-            lab
-                .State.Snapshots.ReadAsync(pair!, snapshot, Scope.All, Cancellation)
-                .Where(one => !one.Row.IsDirectory)
-                .Select(one => $"{one.Row.Path}")
-                .ToListAsync(Cancellation);
+    [Fact]
+    public async Task A_renamed_file_that_only_the_first_scan_finds_stays_in_the_snapshot()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a/\nb/\nz/\nz/1 = first\nz/2 = second");
+        await lab.RunAsync();
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        Rename(lab, "z/2", "z/3");
+        var moves = new Queue<Action>([() => Rename(lab, "z/1", "a/1"), () => Rename(lab, "z/3", "b/3")]);
+        var source = new ChangingDuringScan(lab.Source, "z", () => moves.Dequeue()()) { Changes = 2 };
+
+        var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
+
+        Assert.Equal(["a/1", "z/2"], await FilesAsync(lab, run, 2));
+    }
+
+    [Fact]
+    public async Task A_file_that_is_renamed_again_while_its_rename_is_examined_stays_in_the_snapshot()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "z/\nz/1 = first\nz/other = second");
+        await lab.RunAsync();
+        Rename(lab, "z/1", "z/2");
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var (source, names) = (new FaultyStore(lab.Source), 2);
+        // Each name is gone by the time it is read.
+        foreach (var name in Enumerable.Range(2, 4))
+            source.Faults.WhileReading(TreePath.From($"z/{name}"), () => Rename(lab, $"z/{names}", $"z/{++names}"));
+
+        var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
+
+        Assert.Equal(["z/2", "z/other"], await FilesAsync(lab, run, 2));
+    }
+
+    private static void Rename(EngineFixture lab, string from, string to)
+    {
+        lab.Time.Advance(TimeSpan.FromSeconds(1));
+        var (disk, old, now) = (((MemoryStore)lab.Source).Disk, TreePath.From(from), TreePath.From(to));
+        disk.Attach(disk.Find(now.Parent)!, now, disk.Detach(disk.Find(old.Parent)!, old));
+    }
+
+    private static async Task<List<string>> FilesAsync(EngineFixture lab, RunRecord run, long snapshot)
+    {
+        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+        return await lab
+            .State.Snapshots.ReadAsync(pair!, snapshot, Scope.All, Cancellation)
+            .Where(one => !one.Row.IsDirectory)
+            .Select(one => $"{one.Row.Path}")
+            .ToListAsync(Cancellation);
     }
 
     [Fact]
