@@ -60,8 +60,8 @@ internal static class SnapshotFindings
             Doubtful,
             Severity.Warning,
             request.Path,
-            $"run {last.Run} did not end, so the owners and modes of directories that it created may not be saved",
-            "look for such directories with: find . -type d -perm 700 -user root"
+            $"run {last.Run} did not end, so the owners and modes of what it saved are not recorded: changed files have their former owners",
+            "check those; look for its new directories with: find . -type d -perm 700 -user root"
         );
 
     /// <summary>Reports unapproved mass changes that the restored snapshot includes.</summary>
