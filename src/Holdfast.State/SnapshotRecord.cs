@@ -43,6 +43,7 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
 
     public ValueTask<long> CountOverwrittenAsync(
         SyncPair pair,
+        TreePath directory,
         DateTimeOffset since,
         DateTimeOffset resting,
         Predicate<long> matters,
@@ -51,7 +52,7 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         reader.RunAsync(
             connection =>
                 matters(SnapshotRows.ChangedSince(connection, pair.Id, since))
-                    ? SnapshotRows.OverwrittenSince(connection, pair, since, resting)
+                    ? SnapshotRows.OverwrittenSince(connection, pair, directory, since, resting)
                     : 0,
             cancellation
         );

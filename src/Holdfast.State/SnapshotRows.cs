@@ -85,10 +85,12 @@ internal static class SnapshotRows
     public static long OverwrittenSince(
         Connection connection,
         SyncPair pair,
+        TreePath directory,
         DateTimeOffset since,
         DateTimeOffset resting
     )
     {
+        var keys = directory.IsRoot ? null : ScopeRanges.Below(CanonicalOrder.Key(directory, true));
         // The sum keeps SQLite from looking for the minimum among all snapshots.
         const string First =
             "SELECT min(s.number + 0) FROM snapshots s JOIN runs r ON r.id = s.run WHERE s.leg = ?1 AND NOT r.was_full AND s.time_ns >=";
@@ -100,6 +102,7 @@ internal static class SnapshotRows
         return connection
             .Prepare(
                 "SELECT count(DISTINCT key) FROM states INDEXED BY states_until WHERE leg = ?1 "
+                    + "AND key > ?6 AND key < ?7 "
                     + $"AND until >= ({First} ?2 AND r.started > ({Approved})) AND since < ({First} ?3) AND hash <> ({Present})"
             )
             .Bind(1, pair.Id)
@@ -107,6 +110,8 @@ internal static class SnapshotRows
             .Bind(3, (resting - DateTimeOffset.UnixEpoch).Ticks * 100)
             .Bind(4, pair.Job)
             .Bind(5, pair.DestinationUuid)
+            .Bind(6, keys?.First ?? [0])
+            .Bind(7, keys?.End ?? ScopeRanges.Last)
             .First();
     }
 

@@ -113,12 +113,14 @@ public interface ISnapshots
     /// since the last approval.
     /// </summary>
     /// <param name="pair">The pair.</param>
+    /// <param name="directory">The directory whose files count.</param>
     /// <param name="since">The moment.</param>
     /// <param name="resting">What such runs have changed since this earlier moment was not at rest.</param>
     /// <param name="matters">Whether a number is large enough to be determined; otherwise 0 is returned.</param>
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask<long> CountOverwrittenAsync(
         SyncPair pair,
+        TreePath directory,
         DateTimeOffset since,
         DateTimeOffset resting,
         Predicate<long> matters,

@@ -50,8 +50,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Files that the destination refused to take.</summary>
     public long Blocked { get; private set; }
 
-    /// <summary>Files whose content was replaced by another, and is a version now.</summary>
-    public long Replaced { get; private set; }
+    /// <summary>Files whose content was replaced by another, and is a version now: all of them at the root, and those of each top-level directory.</summary>
+    public Dictionary<TreePath, long> Replaced { get; } = [];
 
     /// <summary>The most bytes that can have been put into the trash; null when an operation that did not succeed may have left something there.</summary>
     public long? Trashed => Tally.Failed + Tally.Changed == 0 ? _trashed : null;
@@ -222,7 +222,10 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         var isKept = HasTrash ? outcome.TrashPath is not null
             : outcome is { Kind: OutcomeKind.Done, HadContent: false, Operation.Baseline.IsDamaged: false };
         if (isKept && outcome is { Operation.Kind: OperationKind.Replace, SourceRead: not { IsGenerated: true } })
-            Replaced++;
+        {
+            Replaced[TreePath.Root] = Replaced.GetValueOrDefault(TreePath.Root) + 1;
+            if (outcome.Operation.Path is { Depth: > 1 } path && TreePath.Trusted(path.Top.ToArray()) is var top) Replaced[top] = Replaced.GetValueOrDefault(top) + 1;
+        }
         if (outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Create, Baseline: not null } }) _missing++;
         if (outcome is { Operation.Kind: OperationKind.Replace, HadContent: true }) _recognized = Recognize(_recognized, outcome);
         if (outcome.TrashPath is { } trash) _trashed += TrashedSize(outcome, trash);

@@ -19,19 +19,18 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     /// <summary>The result of a run: it needs approval if too much was replaced or lost, or an earlier question is open.</summary>
     /// <param name="run">The run.</param>
     /// <param name="pair">Its records.</param>
-    /// <param name="replaced">Files that it replaced.</param>
+    /// <param name="replaced">Files that it replaced, at the root and by top-level directory.</param>
     /// <param name="facts">Its plan.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<RunRecord> AskAsync(RunRecord run, SyncPair pair, long replaced, PlanFacts facts, CancellationToken cancellation)
+    public async Task<RunRecord> AskAsync(RunRecord run, SyncPair pair, IReadOnlyDictionary<TreePath, long> replaced, PlanFacts facts, CancellationToken cancellation)
     {
         var open = request.Question is { HasSaved: true, First: var first } && IsGuarded(first) ? first : null;
         if (open is not null && request.Scope.IsAll && await AreFilesBackAsync(pair, facts, cancellation)) open = null;
         var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
-        if (PlanGuard.Exceeds(request.Guards.MaxOverwrite, replaced + Math.Min(facts.VanishedFiles, facts.Tally.Creates), facts.DestinationEntries))
-            replaced += await CountSuffixedAsync(run.Id, cancellation);
-        var overwritten = PlanGuard.CheckReplaced(replaced, facts.DestinationEntries, request.Guards);
-        if (overwritten is null && replaced > 0 && !request.Scope.IsAll && !asked.HasFlag(RunReasons.MaxOverwrite))
-            overwritten = await CheckLastHourAsync(pair, facts, cancellation);
+        var overwritten = await CheckOverwrittenAsync(TreePath.Root, facts.DestinationEntries);
+        // The other sources of a list must not hide the loss of one.
+        foreach (var top in request.Joined?.Available.Select(store => TreePath.From(store.Name)) ?? [])
+            overwritten ??= await CheckOverwrittenAsync(top, (await state.Views.SizeAsync(pair, top, cancellation)).Files);
         var vanished = request.ExpiresDeleted ? PlanGuard.CheckVanished(facts, request.Guards) : null;
         if (overwritten is null && vanished is null)
             return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
@@ -41,6 +40,15 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
             open?.Message);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
+
+        async Task<Refusal?> CheckOverwrittenAsync(TreePath top, long entries)
+        {
+            var (count, did) = (replaced.GetValueOrDefault(top), top.IsRoot ? "overwrote" : $"in {top}, overwrote");
+            if (PlanGuard.Exceeds(request.Guards.MaxOverwrite, count + Math.Min(facts.VanishedFiles, facts.Tally.Creates), entries))
+                count += await CountSuffixedAsync(run.Id, top, cancellation);
+            return PlanGuard.CheckReplaced(count, entries, request.Guards, did)
+                ?? (count > 0 && !request.Scope.IsAll && !asked.HasFlag(RunReasons.MaxOverwrite) ? await CheckLastHourAsync(pair, top, entries, did, cancellation) : null);
+        }
     }
 
     /// <summary>The result of an approved first run, whose source lacks files that may not be restored yet.</summary>
@@ -56,13 +64,13 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         $"{vanished.Text}; their copies are kept until this is approved, and then expire by keep.deleted";
 
     // Ransomware mostly overwrites a file by replacing it with one whose name has another extension appended.
-    private async Task<long> CountSuffixedAsync(string run, CancellationToken cancellation)
+    private async Task<long> CountSuffixedAsync(string run, TreePath top, CancellationToken cancellation)
     {
         var gone = await PathsOf(OperationKind.Vacate).ToHashSetAsync(null, cancellation);
         return await PathsOf(OperationKind.Create).LongCountAsync(TakesPlace, cancellation);
 
         IAsyncEnumerable<TreePath> PathsOf(OperationKind kind) =>
-            state.Runs.OutcomesAsync(run, cancellation).Select(one => one.Operation).Where(one => one.Kind == kind && !one.IsOfDirectory).Select(one => one.Path);
+            state.Runs.OutcomesAsync(run, cancellation).Select(one => one.Operation).Where(one => one.Kind == kind && !one.IsOfDirectory && (top.IsRoot || one.Path.IsBelow(top))).Select(one => one.Path);
 
         bool TakesPlace(TreePath path)
         {
@@ -73,12 +81,12 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     }
 
     // A watching job sees a mass change in parts. Files that change all the time are no part of it.
-    private async Task<Refusal?> CheckLastHourAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
+    private async Task<Refusal?> CheckLastHourAsync(SyncPair pair, TreePath top, long entries, string did, CancellationToken cancellation)
     {
         var since = request.Run.Started - Questions.Together;
-        return Check(await state.Snapshots.CountOverwrittenAsync(pair, since, since - Questions.Together, count => Check(count) is not null, cancellation));
+        return Check(await state.Snapshots.CountOverwrittenAsync(pair, top, since, since - Questions.Together, count => Check(count) is not null, cancellation));
 
-        Refusal? Check(long count) => PlanGuard.CheckReplaced(count, facts.DestinationEntries, request.Guards, "within the last hour, overwrote");
+        Refusal? Check(long count) => PlanGuard.CheckReplaced(count, entries, request.Guards, $"within the last hour, {did}");
     }
 
     // Whether all open questions are about lost files, and too few of them are still lost to ask about.

@@ -123,6 +123,25 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Contains("3 more notes", output + error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(".locked")]
+    public async Task Other_sources_do_not_hide_that_one_was_overwritten(string suffix)
+    {
+        for (var file = 0; file < 300; file++)
+            Write($"home/{(file < 60 ? "photos" : "letters")}/{file}", "good");
+        await SucceedAsync("backup", "photos", "letters", "../mnt/disk");
+        for (var file = 0; file < 60; file++)
+        {
+            File.Delete(At($"home/photos/{file}"));
+            Write($"home/photos/{file}{suffix}", "garbage");
+        }
+
+        var (_, output, error) = await RunAsync("run");
+
+        Assert.Contains("in photos, overwrote 60 of 61 files", output + error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_state_directory_in_a_home_is_no_change_of_it()
     {
