@@ -67,13 +67,8 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         if (was.IsDamaged) return false;
         if (isSameFileSystem && was.IsSurely(found)) return true;
         if (was.Hash is not { } recorded || IsRemote(_source!)) return false;
-        try { return (await ContentComparer.HashAsync(_source!, found, recorded.Kind, request.Progress, cancellation)).Hash?.Equals(recorded) ?? await HasMovedOnAsync(); }
-        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return await HasMovedOnAsync(); }
-
-        // The saved file itself was renamed again, so no copy can be made. That has changed its status time, and the next run reads it.
-        async ValueTask<bool> HasMovedOnAsync() =>
-            isSameFileSystem && found.Btime != 0 && (was.Source.Inode, was.Btime, was.Size, was.Source.Mtime) == (found.Inode, found.Btime, found.Size, found.Mtime)
-            && await _source!.LookAsync(found.Path, cancellation) is null && await _source!.LookAsync(found.Path.Parent, cancellation) is not null;
+        try { return recorded.Equals((await ContentComparer.HashAsync(_source!, found, recorded.Kind, request.Progress, cancellation)).Hash); }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return false; }
     }
 
     private static bool IsRemote(IStore store) => store.GetCapability<IRemoteStore>() is not null;

@@ -84,12 +84,14 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     /// <summary>Returns the operations that copy the files which were renamed during or after the scan.</summary>
     /// <param name="vanished">The operations whose files were gone.</param>
     /// <param name="unseen">Saved entries that the scan did not find in a directory that was changing.</param>
+    /// <param name="isSaved">Whether the snapshot has a file under another name. A copy would keep the next run from repeating the rename.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, IEnumerable<Entry> unseen, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, IEnumerable<Entry> unseen, Predicate<Entry> isSaved, CancellationToken cancellation)
     {
         if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
         var began = request.Run.Started.ToUnixTimeSeconds() * 1_000_000_000;
         Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!), .. unseen.Where(file => file.IsFile && Maildir.IsMail(file.Path))];
+        files = Array.FindAll(files, file => !isSaved(file));
         try
         {
             // A watcher reports the new names to the run after this one.
@@ -97,9 +99,9 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => Maildir.IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
             var (contents, inodes) = (files.Select(file => (file.Size, file.Mtime)).ToHashSet(), files.Select(file => (file.Inode, file.Btime)).ToHashSet());
             // What was there when a full run began belongs into its snapshot, whatever its size.
-            return scope.Items is [] ? [] : await PlanAsync(request with { Scope = scope }, entry => entry.IsDirectory
-                || ((request.Scope.IsAll || entry.Btime == 0) && contents.Contains((entry.Size, entry.Mtime)))
-                || (entry.Btime != 0 && ((request.Scope.IsAll && entry.Btime < began) || inodes.Contains((entry.Inode, entry.Btime)))), cancellation);
+            return scope.Items is [] ? [] : await PlanAsync(request with { Scope = scope }, entry => entry.IsDirectory || ((entry.Links > 1 || !isSaved(entry))
+                && (((request.Scope.IsAll || entry.Btime == 0) && contents.Contains((entry.Size, entry.Mtime)))
+                    || (entry.Btime != 0 && ((request.Scope.IsAll && entry.Btime < began) || inodes.Contains((entry.Inode, entry.Btime)))))), cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }

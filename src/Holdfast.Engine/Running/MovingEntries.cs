@@ -10,6 +10,7 @@ namespace Holdfast.Engine.Running;
 internal sealed class MovingEntries
 {
     private const int MaxListed = 10_000;
+    private const int MaxRenamed = 100_000;
 
     private readonly HashSet<TreePath> _moved = [];
 
@@ -38,46 +39,94 @@ internal sealed class MovingEntries
             _identities.Add((entry.Inode, entry.Btime));
     }
 
-    /// <summary>Whether an entry is one of them, under whichever name.</summary>
+    /// <summary>The operations of a plan that take entries out of the snapshot.</summary>
+    public static IAsyncEnumerable<Operation> GoneAsync(RunPlan plan, CancellationToken cancellation) =>
+        plan.PendingAsync(cancellation).Where(one => one.Kind == OperationKind.Vacate);
+
+    /// <summary>Whether an entry is one of them, or one that the plan has renamed, under whichever name.</summary>
     public bool Contains(Entry entry) =>
         _moved.Contains(entry.Path) || _identities.Contains((entry.Inode, entry.Btime));
 
-    /// <summary>Whether an operation is left out.</summary>
-    public bool Drops(Operation operation) =>
-        operation.Kind == OperationKind.Vacate
-        && (_above.Contains(operation.Path) || operation.Path.AndAbove().Any(_moved.Contains));
+    /// <summary>Takes an operation whose turn has come.</summary>
+    /// <returns>False if it is left out.</returns>
+    public bool Take(Operation operation)
+    {
+        if (operation is { Kind: OperationKind.Move, Source: { Btime: not 0 } file } && _identities.Count < MaxRenamed)
+            _identities.Add((file.Inode, file.Btime));
+        return !Drops(operation);
+    }
 
     /// <summary>Adds those that are under names which the watcher has reported since the run began, and counts all.</summary>
     public async Task FindAsync(RunRequest request, RunPlan plan, CancellationToken cancellation)
     {
         if (
             request is { KeepsVersions: true, EmptiesSource: false, Claim: null, Scope.IsAll: false, Missed: not null }
-            && await Gone().AnyAsync(cancellation)
+            && await GoneAsync(plan, cancellation).AnyAsync(cancellation)
             && await ListPendingAsync(request, cancellation) is { Count: > 0 } found
         )
         {
-            await foreach (var row in Gone().Select(one => one.Baseline!))
-            {
-                // With fewer hard links than before, one of its names was deleted.
-                if (
+            // With fewer hard links than before, one of its names was deleted.
+            await AddAsync(
+                plan,
+                row =>
                     found.TryGetValue((row.Source.Inode, row.Btime), out var links)
-                    && (row.IsDirectory || links >= row.Links)
-                )
-                    Add(row.AsSeen(row.Source) with { Btime = row.Btime });
-            }
+                    && (row.IsDirectory || links >= row.Links),
+                cancellation
+            );
         }
+        await CountAsync(request, plan, cancellation);
+    }
+
+    /// <summary>Adds the files that the run could not copy under their new names, because they had left those too.</summary>
+    public async Task AddVanishedAsync(
+        RunRequest request,
+        RunPlan plan,
+        IEnumerable<Operation> vanished,
+        CancellationToken cancellation
+    )
+    {
+        var files = vanished
+            .Select(operation => operation.Source)
+            .Where(file => file is { IsFile: true, Btime: not 0 })
+            .Select(file => (file!.Inode, file.Btime, file.Size, file.Mtime))
+            .ToHashSet();
+        if (files.Count == 0)
+            return;
+        await AddAsync(
+            plan,
+            row => files.Contains((row.Source.Inode, row.Btime, row.Size, row.Source.Mtime)),
+            cancellation
+        );
+        await CountAsync(request, plan, cancellation);
+    }
+
+    private bool Drops(Operation operation) =>
+        operation.Kind == OperationKind.Vacate
+        && !IsEmpty
+        && (_above.Contains(operation.Path) || operation.Path.AndAbove().Any(_moved.Contains));
+
+    private async Task AddAsync(RunPlan plan, Predicate<BaselineEntry> hasMoved, CancellationToken cancellation)
+    {
+        await foreach (var operation in GoneAsync(plan, cancellation))
+        {
+            if (operation.Baseline is { } row && hasMoved(row))
+                Add(row.AsSeen(row.Source) with { Btime = row.Btime });
+        }
+    }
+
+    private async Task CountAsync(RunRequest request, RunPlan plan, CancellationToken cancellation)
+    {
         if (IsEmpty)
             return;
-        await foreach (var operation in Gone().Where(Drops))
+        (Files, Bytes) = (0, 0);
+        Names.Clear();
+        await foreach (var operation in GoneAsync(plan, cancellation).Where(Drops))
         {
             if (!request.Scope.IsAll && _above.Contains(operation.Path))
                 Names.Add(new ScopeItem(operation.Path, operation.IsOfDirectory));
-            if (!operation.IsOfDirectory)
-                (Files, Bytes) = (Files + 1, Bytes + operation.Baseline!.Size);
+            if (operation is { IsOfDirectory: false, Baseline: { } row })
+                (Files, Bytes) = (Files + 1, Bytes + row.Size);
         }
-
-        IAsyncEnumerable<Operation> Gone() =>
-            plan.PendingAsync(cancellation).Where(one => one is { Kind: OperationKind.Vacate, Baseline: not null });
     }
 
     // The number of hard links of each entry that waits for the next run.

@@ -195,8 +195,14 @@ internal sealed class SyncSteps(
         var pending = held?.RestAsync(cancellation) ?? plan!.PendingAsync(cancellation);
         if (held is not null)
             _moving = new MovingEntries();
-        if (!_moving.IsEmpty)
-            pending = pending.Where(operation => !_moving.Drops(operation));
+        // A file leaves the snapshot only after it is saved under its new name.
+        var mayMove =
+            held is null
+            && tally is { Gone: > 0, Creates: > 0 }
+            && request is { KeepsVersions: true, EmptiesSource: false, Claim: null };
+        pending = pending.Where(operation =>
+            _moving.Take(operation) && !(mayMove && operation.Kind == OperationKind.Vacate)
+        );
         var stale = pair is not null && StaleCopies.AppliesTo(request) ? new StaleCopies(state, request, pair) : null;
         pending = stale?.WithoutOpeningAsync(pending, isStored: plan is null, cancellation) ?? pending;
         var job = TransferOf(isPinned: plan is null);
@@ -210,16 +216,29 @@ internal sealed class SyncSteps(
                 }
             );
             await records.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            if (mayMove)
+            {
+                await _moving.AddVanishedAsync(request, plan!, Recorder.Vanished, cancellation);
+                var gone = MovingEntries.GoneAsync(plan!, cancellation).Where(_moving.Take);
+                await records.ApplyAsync(new Transfer(job), gone, cancellation);
+            }
             if (!_moving.IsEmpty)
             {
                 await state.Runs.DropPlanAsync(_run.Id, cancellation);
                 _run = _run with { Tally = tally = tally with { Gone = tally.Gone - _moving.Files } };
             }
-            var unseen = (plan?.MaybeMoved ?? []).Where(entry => !_moving.Contains(entry));
             while (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
                 await records.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
-            var vanished = Recorder.Vanished.Where(one => one.Source is not { } file || !_moving.Contains(file));
-            if (_late is not null && await _late.FindRenamedAsync(vanished, unseen, cancellation) is [_, ..] renamed)
+            if (
+                _late is not null
+                && await _late.FindRenamedAsync(
+                    Recorder.Vanished,
+                    plan?.MaybeMoved ?? [],
+                    _moving.Contains,
+                    cancellation
+                )
+                    is [_, ..] renamed
+            )
                 await records.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
             if (stale is null)
                 return;

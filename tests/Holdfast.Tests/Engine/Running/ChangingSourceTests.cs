@@ -119,7 +119,34 @@ public sealed class ChangingSourceTests
 
         var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
 
-        Assert.Equal(["z/2", "z/other"], await FilesAsync(lab, run, 2));
+        Assert.Equal(["z/1", "z/other"], await FilesAsync(lab, run, 2));
+    }
+
+    [Fact]
+    public async Task A_renamed_file_is_not_copied_again_when_the_run_looks_for_another_one()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "cur/\ncur/1 = first");
+        await lab.RunAsync();
+        Rename(lab, "cur/1", "cur/1,S");
+        await lab.BuildAsync(lab.Source, "2 = second");
+        Rename(lab, "2", "cur/2");
+        lab.Time.Advance(TimeSpan.FromHours(1));
+        var (source, hasMoved) = (new FaultyStore(lab.Source), false);
+        source.Faults.WhileReading(TreePath.From("cur/2"), Move);
+
+        var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
+
+        Assert.Equal(["cur/1,S", "cur/2,S"], await FilesAsync(lab, run, 2));
+
+        void Move()
+        {
+            if (hasMoved)
+                return;
+            hasMoved = true;
+            Rename(lab, "cur/1,S", "cur/1,RS");
+            Rename(lab, "cur/2", "cur/2,S");
+        }
     }
 
     private static void Rename(EngineFixture lab, string from, string to)
