@@ -153,15 +153,21 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 $"the store '{store.Name}' is {(isProtected ? "" : "not ")}encrypted, which cannot be changed; choose a new destination"
             );
         var keys = store.Encrypt?.Keys ?? [];
-        if (
-            request.KeyFiles.FirstOrDefault(file => !keys.Any(known => IsSameKey(known, file))) is { } key
-            && !(keys is [var only] && request.KeyFiles.Count == 1 && TryAddLost(only, () => File.ReadAllText(key)))
-        )
+        foreach (var (index, key) in request.KeyFiles.Index())
+        {
+            // Both lists have the newest key first.
+            var own = keys.ElementAtOrDefault(index);
+            if (
+                keys.Any(known => IsSameKey(known, key))
+                || (keys.Count == request.KeyFiles.Count && TryAddLost(own, () => File.ReadAllText(key)))
+            )
+                continue;
             throw new JobException(
-                keys is [{ Place: SecretPlace.File, Value: var file }, ..] && !File.Exists(file)
-                    ? $"the key file of the store '{store.Name}' is missing: copy {key} to {file}, and leave out --key"
+                own is { Place: SecretPlace.File, Value: var file } && !File.Exists(file)
+                    ? $"the key file of the store '{store.Name}' is missing: copy {key} to {file}, and leave out --key. If the paths in {sources.File} are those of another machine, correct them first"
                     : $"the store '{store.Name}' has another key file in {sources.File}; leave out --key"
             );
+        }
         var job = _present.Jobs.FirstOrDefault(one => one.CopiesFiles && one.To.Contains(store.Name));
         return job is null or { Kind: JobKind.Backup }
             ? job
