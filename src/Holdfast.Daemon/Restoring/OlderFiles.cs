@@ -58,7 +58,8 @@ internal sealed class OlderFiles
                 found.Add(there!, saved, age == EntryAge.Same ? AgeOfSame(there!, saved!, to.Facts.Fidelity) : age);
             }
         }
-        found._installed.UnionWith(installed.All.Select(one => one.Entry.Path));
+        foreach (var one in await states.WithoutRewrittenAsync(installed.All, cancellation))
+            found._installed.Add(one.Entry.Path);
         return found;
     }
 

@@ -1,6 +1,7 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Running;
 
@@ -65,8 +66,16 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
-        var installed = _installed.All.ToDictionary(file => file.Path, file => file.Wanted!);
-        foreach (var file in _installed.Unproven.Where(_ => last is [{ Number: > 1 }]))
+        var installed = (await states.WithoutRewrittenAsync(_installed.All, cancellation)).ToDictionary(
+            file => file.Path,
+            file => file.Wanted!
+        );
+        foreach (
+            var file in await states.WithoutRewrittenAsync(
+                last is [{ Number: > 1 }] ? _installed.Unproven : [],
+                cancellation
+            )
+        )
             _unproven[file.Path] = file.Wanted!;
         vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
@@ -117,6 +126,9 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             : _hasStricter
                 ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
             : "";
+        if (_undeleted.Count > 0)
+            limit +=
+                $"It has {HumanFormat.Of(_undeleted.Count, "file")} that had been deleted. An update moves such files to the trash, so approve the run if you have brought them back. ";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {

@@ -107,6 +107,30 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
         return ages;
     }
 
+    /// <summary>Those of some files that differ from their saved states in more than their times.</summary>
+    public ValueTask<List<ComparedEntry>> WithoutRewrittenAsync(
+        IEnumerable<ComparedEntry> files,
+        CancellationToken cancellation
+    )
+    {
+        return files.ToAsyncEnumerable().Where(DiffersAsync).ToListAsync(cancellation);
+
+        async ValueTask<bool> DiffersAsync(ComparedEntry file, CancellationToken token)
+        {
+            try
+            {
+                return file.Wanted is not { Hash: not null } saved
+                    || (saved.Size, saved.Source.Mode) != (file.Entry.Size, file.Entry.Mode)
+                    || !await HasContentAsync(file.Entry, saved, token);
+            }
+            // What cannot be read is not known to be the same.
+            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+            {
+                return true;
+            }
+        }
+    }
+
     /// <summary>Whether an entry has the kind, size and time of a saved state.</summary>
     internal static bool IsAsSaved(Entry entry, BaselineEntry row, Fidelity common) =>
         entry.Kind == row.Kind && entry.Size == row.Size && common.SameMtime(entry.Mtime, row.Source.Mtime);

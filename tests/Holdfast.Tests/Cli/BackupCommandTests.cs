@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 using Holdfast.Tests.Adapters.Files;
@@ -176,6 +177,25 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restored_configuration_gets_both_keys_of_its_store_back()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        var (old, current) = (Directory.GetFiles(Secrets).Single(), Path.Combine(Secrets, "new.key"));
+        await SucceedAsync("key", "create", current);
+        var both = $"key: \"file:{current}\", old-keys: [\"file:{old}\"]";
+        Write(Config, Regex.Replace(Read(Config), "key: \"?file:[^\" }]*\"?", both));
+        await SucceedAsync("run");
+        File.Move(old, At("first"));
+        File.Move(current, At("second"));
+        Directory.Delete(Secrets);
+
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("second"), "--key", At("first"));
+
+        await SucceedAsync("verify", "--read");
+        Assert.Equal(Read("second") + Read("first"), Read(current) + Read(old));
+    }
+
+    [Fact]
     public async Task A_backup_that_is_continued_with_its_recovery_sheet_does_not_need_that_again()
     {
         await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
@@ -227,6 +247,24 @@ public sealed class BackupCommandTests : IDisposable
         var answer = await RunAsync("backup", "photos", "letters", "../mnt/disk");
 
         Assert.Equal((3, 1000), (answer.ExitCode, Read("mnt/disk/letters/b.txt").Length));
+    }
+
+    [Theory]
+    [InlineData("b", 0)]
+    [InlineData("c", 3)]
+    public async Task A_file_of_a_new_installation_needs_approval_only_if_it_has_other_content(
+        string content,
+        int exitCode
+    )
+    {
+        await SucceedAsync("backup", "letters", "../mnt/disk");
+        LoseSettings();
+        Directory.Move(At("home/letters"), At("home/burnt"));
+        Write("home/letters/b.txt", content);
+
+        var answer = await RunAsync("backup", "letters", "../mnt/disk");
+
+        Assert.Equal(exitCode, answer.ExitCode);
     }
 
     [Fact]

@@ -117,6 +117,21 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     }
 
     [Fact]
+    public async Task The_question_about_a_deleted_file_that_is_back_says_what_an_update_does_to_it()
+    {
+        WriteFiles(20);
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/f0"), _stage.Place("rescued"));
+        await _stage.DayAsync();
+        LoseState();
+        File.Move(_stage.Place("rescued"), _stage.Place("data/f0"));
+
+        var asked = await _stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.Contains("1 file that had been deleted", Regex.Replace(asked, @"\s+", " "), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_approval_ends_the_question()
     {
         WriteFiles(20);
