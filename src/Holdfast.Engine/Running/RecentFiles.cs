@@ -12,6 +12,7 @@ internal static class RecentFiles
     // Smaller ones are written in one go, and copied again at little cost.
     private const long MinSize = 1_000_000;
     private const long LongSize = 1L << 30;
+    private const int MaxPostponed = 20_000;
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether an operation copies such a file.</summary>
@@ -27,14 +28,16 @@ internal static class RecentFiles
 
     /// <summary>Moves such operations behind the others that copy files.</summary>
     /// <param name="operations">The operations in the order of application.</param>
+    /// <param name="isRemote">Whether they go over a line, on which files of a few megabytes take long too.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancellation">Ends it.</param>
-    public static async IAsyncEnumerable<Operation> LastAsync(IAsyncEnumerable<Operation> operations, TimeProvider time, [EnumeratorCancellation] CancellationToken cancellation)
+    public static async IAsyncEnumerable<Operation> LastAsync(IAsyncEnumerable<Operation> operations, bool isRemote, TimeProvider time, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (recent, references) = (new List<Operation>(), new List<Operation>());
         await foreach (var operation in operations.WithCancellation(cancellation))
         {
-            if (IsReference(operation) || IsLast(operation, time.GetUtcNow()))
+            var isSlow = isRemote && recent.Count < MaxPostponed && operation is { Kind: OperationKind.Create or OperationKind.Replace, Bytes: >= MinSize };
+            if (isSlow || IsReference(operation) || IsLast(operation, time.GetUtcNow()))
             {
                 (IsReference(operation) ? references : recent).Add(operation);
                 continue;

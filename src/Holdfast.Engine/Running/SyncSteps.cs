@@ -215,7 +215,11 @@ internal sealed class SyncSteps(
                     IsDependent = RecentFiles.IsReference,
                 }
             );
-            await records.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            await records.ApplyAsync(
+                transfer,
+                RecentFiles.LastAsync(pending, job.IsRemote, time, cancellation),
+                cancellation
+            );
             if (mayMove)
             {
                 await _moving.AddVanishedAsync(request, plan!, Recorder.Vanished, cancellation);

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Stores;
+using Holdfast.Tests.Engine.Transferring;
 
 namespace Holdfast.Tests.Engine.Running;
 
@@ -186,6 +188,25 @@ public sealed class ChangingSourceTests
         var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
         var saved = await lab.State.Snapshots.ReadAsync(pair!, 2, Scope.All, Cancellation).ToListAsync(Cancellation);
         Assert.Equal(["cur/mail,RS"], saved.Where(one => !one.Row.IsDirectory).Select(one => $"{one.Row.Path}"));
+    }
+
+    [Fact]
+    public async Task A_small_edit_goes_to_a_server_before_a_large_new_file()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "notes = 1");
+        await lab.RunAsync();
+        await lab.BuildAsync(lab.Source, "film random=2M:1");
+        ((MemoryStore)lab.Source).Disk.EditInPlace(TreePath.From("notes"), "22"u8);
+        lab.Time.Advance(TimeSpan.FromHours(1));
+        var (source, read) = (new FaultyStore(lab.Source), new ConcurrentQueue<string>());
+        foreach (var name in new[] { "film", "notes" })
+            source.Faults.WhileReading(TreePath.From(name), () => read.Enqueue(name));
+        var request = lab.Request() with { Source = source, Destination = new FarStore(lab.Destination, meet: 1) };
+
+        await lab.Engine.RunAsync(request, Cancellation);
+
+        Assert.Equal(["notes", "film"], read.Distinct());
     }
 
     [Fact]
