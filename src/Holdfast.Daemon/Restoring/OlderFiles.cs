@@ -16,6 +16,7 @@ internal sealed class OlderFiles
     private readonly HashSet<TreePath> _aboveNewer = [];
     private readonly HashSet<TreePath> _installed = [];
     private readonly List<Finding> _findings = [];
+    private readonly HashSet<TreePath> _unproven = [];
     private long _unnamed;
 
     /// <summary>Compares what is in the target with the history.</summary>
@@ -60,6 +61,8 @@ internal sealed class OlderFiles
         }
         foreach (var one in await states.WithoutRewrittenAsync(installed.All, cancellation))
             found._installed.Add(one.Entry.Path);
+        foreach (var one in await states.SavedLaterAsync(installed.Unproven, cancellation))
+            found._unproven.Add(one.Entry.Path);
         return found;
     }
 
@@ -91,6 +94,12 @@ internal sealed class OlderFiles
             Name(
                 there,
                 "it is not the saved file, and was there before any saved one; to replace it, restore it with --force",
+                Finding.Conflict
+            );
+        else if (_unproven.Contains(there.Path))
+            Name(
+                there,
+                "kept: it was edited, but may lack work that was saved after the rest of this source; restore it with --to, and compare them",
                 Finding.Conflict
             );
         else if (age == EntryAge.HalfRenamed)

@@ -70,12 +70,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             file => file.Path,
             file => file.Wanted!
         );
-        foreach (
-            var file in await states.WithoutRewrittenAsync(
-                last is [{ Number: > 1 }] ? _installed.Unproven : [],
-                cancellation
-            )
-        )
+        foreach (var file in await states.SavedLaterAsync(_installed.Unproven, cancellation))
             _unproven[file.Path] = file.Wanted!;
         vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
@@ -96,6 +91,15 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         hasOlderDirectories =
             hasOlderDirectories || (lacking > 0 && await LacksNewestAsync(renamed.Count, cancellation));
         hasOlderDirectories |= _wereOlder.Overlaps(_lacking.Keys);
+        // In a source from an older copy, the edits were made to an older state too.
+        if (_older.Keys.Except(_writtenSince).Any() || (lacking > 0 && hasOlderDirectories))
+        {
+            foreach (var (name, saved) in _unproven)
+            {
+                _older[name] = saved;
+                _writtenSince.Add(name);
+            }
+        }
         Findings =
         [
             .. _older
@@ -122,7 +126,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         var limit =
             _writtenSince.Overlaps(_older.Keys)
-                ? "Look at them first: holdfast findings. A file that was restored and then edited needs only the approval; others, such as those of a new installation, need --force. "
+                ? "Look at them first: holdfast findings. A file that was restored from this backup and then edited needs only the approval; others, such as those of a new installation, need --force. If both states have work, get the saved one with --to. "
             : _hasStricter
                 ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
             : "";

@@ -131,6 +131,25 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
         }
     }
 
+    /// <summary>Those of some edited files whose saved states an older backup can lack.</summary>
+    public async ValueTask<List<ComparedEntry>> SavedLaterAsync(
+        IEnumerable<ComparedEntry> files,
+        CancellationToken cancellation
+    )
+    {
+        var later = new List<ComparedEntry>();
+        foreach (var file in files)
+        {
+            var scope = Scope.Of([new ScopeItem(file.Path, false)]);
+            var saved = snapshots
+                .ToAsyncEnumerable()
+                .SelectMany(one => state.Snapshots.ReadAsync(one.Pair, one.At.Number, scope, cancellation));
+            if (await saved.AnyAsync(one => one.Row.Path == file.Path && one.Since > 1, cancellation))
+                later.Add(file);
+        }
+        return await WithoutRewrittenAsync(later, cancellation);
+    }
+
     /// <summary>Whether an entry has the kind, size and time of a saved state.</summary>
     internal static bool IsAsSaved(Entry entry, BaselineEntry row, Fidelity common) =>
         entry.Kind == row.Kind && entry.Size == row.Size && common.SameMtime(entry.Mtime, row.Source.Mtime);

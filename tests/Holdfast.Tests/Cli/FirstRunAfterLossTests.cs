@@ -92,6 +92,29 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     }
 
     [Fact]
+    public async Task An_update_does_not_end_the_question_about_a_file_that_was_edited_in_an_older_copy()
+    {
+        WriteFiles(20);
+        await _stage.DayAsync();
+        _stage.Write("data/f0", "what only the later snapshot has");
+        _stage.Write("data/f1", "saved with it");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.Move(_stage.Place("back"), _stage.Place("data"));
+        LoseState();
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        _stage.Write("data/f0", "what was written after the restore, at some length");
+        await _stage.RunAsync(ExitCode.Refused, "run");
+
+        var update = await _stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--at", "last", "--update");
+
+        Assert.Contains("f0: kept: it was edited, but may lack work", update, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Refused, "run");
+        Assert.Equal("what only the later snapshot has", _stage.Read("one/f0"));
+    }
+
+    [Fact]
     public async Task Files_that_a_lost_run_has_saved_come_back_from_a_copy_of_the_disk()
     {
         _stage.Write("data/first", "best");
@@ -225,7 +248,6 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         WriteFiles(3);
         await _stage.DayAsync();
         _stage.Write("data/f0", "saved");
-        _stage.Write("data/f1", "saved");
         _stage.Write("data/new", "saved");
         await _stage.DayAsync();
         LoseState();
