@@ -93,7 +93,7 @@ internal sealed class OlderFiles
         if (_installed.Contains(there.Path))
             Name(
                 there,
-                "it is not the saved file, and was there before any saved one; to replace it, restore it with --force",
+                "it is not the saved file, and may be that of a new installation; unless you have restored and edited it, restore it by its name with --force",
                 Finding.Conflict
             );
         else if (_unproven.Contains(there.Path))

@@ -61,7 +61,7 @@ internal static class SnapshotFindings
             Severity.Warning,
             request.Path,
             $"run {last.Run} did not end, so the owners and modes of what it saved are not recorded: changed files have their former owners",
-            "check those; look for its new directories with: find . -type d -perm 700 -user root"
+            "check those; look for its new directories with: find . -type d -perm 700"
         );
 
     /// <summary>Reports unapproved mass changes that the restored snapshot includes.</summary>

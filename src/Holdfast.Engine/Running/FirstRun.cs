@@ -126,7 +126,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
         var limit =
             _writtenSince.Overlaps(_older.Keys)
-                ? "Look at them first: holdfast findings. A file that was restored from this backup and then edited needs only the approval; others, such as those of a new installation, need --force. If both states have work, get the saved one with --to. "
+                ? "Look at them first: holdfast findings. A file that was restored from this backup and then edited needs only the approval; others, such as those of a new installation, need --force, each by its name. If both states have work, get the saved one with --to. "
             : _hasStricter
                 ? "An update keeps access that is stricter than the saved one, so approve the run if only that is left. "
             : "";
