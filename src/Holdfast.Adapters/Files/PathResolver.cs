@@ -51,6 +51,9 @@ public sealed record PathStep(string Path, PathStepKind Kind, ulong Device, ulon
 /// <param name="Trouble">Why it could not be followed to its end other than that it is not there; null when it could.</param>
 public sealed record ResolvedPath(string Path, bool Exists, IReadOnlyList<PathStep> Steps, string? Trouble = null)
 {
+    /// <summary>Whether a file system on the way did not answer, so that the path may exist.</summary>
+    public bool IsUnanswered { get; init; }
+
     /// <summary>What the path leads to; null when it does not exist.</summary>
     public PathStep? End => Exists ? Steps[^1] : null;
 }

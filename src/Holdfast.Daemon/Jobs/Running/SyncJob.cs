@@ -105,7 +105,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             IsOfJob = job.CopiesFiles,
             ExamineLink =
                 job.Kind == JobKind.Backup
-                    ? new LinkTargets(run.Services.Config, job, new SystemPathResolver()).Examine
+                    ? new LinkTargets(run.Services.Config, job, PatientResolver.OfSystem).Examine
                     : null,
             Noted =
             [
