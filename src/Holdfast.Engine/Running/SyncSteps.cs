@@ -195,7 +195,7 @@ internal sealed class SyncSteps(
         var pending = held?.RestAsync(cancellation) ?? plan!.PendingAsync(cancellation);
         if (held is not null)
             _moving = new MovingEntries();
-        // A file leaves the snapshot only after it is saved under its new name.
+        // Deletions wait for the copies, which show whether a renamed file has moved again.
         var mayMove =
             held is null
             && tally is { Gone: > 0, Creates: > 0 }
