@@ -13,6 +13,8 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry before, En
     : ContentReader(before with
     {
         Size = captured.Size, Allocated = -1, IsSizeUnknown = false, IsOvertaken = (after.Mtime, after.Inode) != (before.Mtime, before.Inode),
+        // Copies tell states apart by their times. This one may be newer than the first, and older than the second.
+        Mtime = before.Mtime + (Math.Max(0, after.Mtime - before.Mtime) / 2),
     }), IDatabaseReader
 {
     private long _offset;

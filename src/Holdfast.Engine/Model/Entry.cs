@@ -115,7 +115,7 @@ public sealed record Entry
     /// <summary>Whether it is a database that is read without an integrity check. Readers set it for closed databases; callers set it to open a damaged one that is in use.</summary>
     public bool IsUncheckedDatabase { get; init; }
 
-    /// <summary>Whether it is a database that was written to while its copy was made: the copy may be newer than these times.</summary>
+    /// <summary>Whether it is a database that was written to while its copy was made: its modification time lies between those before and after.</summary>
     public bool IsOvertaken { get; init; }
 
     /// <summary>True for a directory on which another file system is mounted.</summary>

@@ -107,6 +107,22 @@ public sealed class LocalDatabaseTests : IDisposable
     }
 
     [Fact]
+    public async Task A_state_between_two_commits_has_the_time_of_neither()
+    {
+        Write("game", Database);
+        Write("game-wal", "one"u8);
+        var log = Path.Combine(_directory.Path, "game-wal");
+        _capture.Meanwhile = () => File.SetLastWriteTimeUtc(log, File.GetLastWriteTimeUtc(log).AddSeconds(1));
+        await using var store = Open();
+        var before = (await store.StatAsync(TreePath.From("game"), Cancellation))!;
+
+        await using var reader = await store.OpenReadAsync(before, Cancellation);
+
+        var after = (await store.StatAsync(before.Path, Cancellation))!;
+        Assert.InRange(reader.Entry.Mtime, before.Mtime + 1, after.Mtime - 1);
+    }
+
+    [Fact]
     public async Task A_database_nobody_has_in_use_is_read_as_it_is()
     {
         Write("game", Database);
