@@ -37,6 +37,23 @@ public sealed class MergeFindingTests : IDisposable
         Assert.Equal("not-merged", Assert.Single(await MergeAsync(1)).Code);
     }
 
+    [Theory]
+    [InlineData("ALTER TABLE games DROP COLUMN status", "not-merged")]
+    [InlineData("INSERT INTO games VALUES (NULL, 'done')", "rows-rejected")]
+    public async Task A_database_that_cannot_be_corrected_fails_no_run_once_it_is_acknowledged(string sql, string code)
+    {
+        Play("done");
+        Execute(_lab.Source("a.db"), sql);
+        var finding = Assert.Single(await MergeAsync(1));
+        Assert.Equal(code, finding.Code);
+
+        (await _lab.RunAsync("findings", "ack", finding.Id)).Ended(0);
+        await MergeAsync();
+
+        File.Copy(_lab.Source("a.db"), _lab.Source("b.db"));
+        await MergeAsync(1);
+    }
+
     [Fact]
     public async Task Another_database_with_the_key_is_left_alone()
     {

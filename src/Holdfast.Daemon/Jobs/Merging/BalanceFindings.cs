@@ -10,6 +10,10 @@ internal static class BalanceFindings
     /// <summary>The code of a merged database that could not be continued.</summary>
     public const string MergedAgain = "merged-again";
 
+    public const string NotMerged = "not-merged";
+    public const string VersionNotMerged = "version-not-merged";
+    public const string RowsRejected = "rows-rejected";
+
     private const string Removed = "merged-rows-removed";
 
     // Fewer may be games that are under way, or an application that cleans up.
@@ -20,6 +24,29 @@ internal static class BalanceFindings
     /// </summary>
     public static bool Stays(KnownFinding known) =>
         known.Finding.Code is MergedAgain or Removed && known.Mark is not { Until: null };
+
+    /// <summary>
+    /// The databases that are not merged completely, and whose findings are all acknowledged or snoozed. Their machines
+    /// may be gone, so that they cannot be corrected.
+    /// </summary>
+    public static HashSet<TreePath> FindAcknowledged(
+        IEnumerable<Finding> found,
+        IEnumerable<KnownFinding> open,
+        DateTimeOffset now
+    )
+    {
+        var marked = open.Where(known => !known.IsActive(now)).Select(known => KeyOf(known.Finding)).ToHashSet();
+        return
+        [
+            .. from finding in found
+            where finding.Code is NotMerged or VersionNotMerged or RowsRejected
+            group finding by finding.Path into same
+            where same.All(one => marked.Contains(KeyOf(one)))
+            select same.Key,
+        ];
+
+        static (string, string?, TreePath) KeyOf(Finding finding) => (finding.Code, finding.Store, finding.Path);
+    }
 
     public static Finding Describe(WaitingRows rows) =>
         new(

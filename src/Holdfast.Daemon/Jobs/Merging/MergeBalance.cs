@@ -152,11 +152,11 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     {
         var (subject, parts) = (MergeRecord.KeyOf(path) + version, path.ToString().Split('/', 3));
         var since = before?.Waiting.FirstOrDefault(one => one.Subject == subject)?.Since ?? time.GetUtcNow();
-        _waiting.Add(
+        var waiting =
             isCopy && parts is [var node, var tree, ..]
                 ? new WaitingRows(subject, MachineOf(node, tree), rows, $"{parts[^1]} {reason}", since)
-                : new WaitingRows(subject, null, rows, $"{path} {reason}", since)
-        );
+                : new WaitingRows(subject, null, rows, $"{path} {reason}", since);
+        _waiting.Add(waiting with { Path = path });
     }
 
     public MergeRecord End(string rule, MergeSummary summary)
@@ -179,7 +179,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             most,
             files,
             _fetched,
-            _waiting
+            [.. _waiting.Select(one => one with { IsAcknowledged = summary.Acknowledged.Contains(one.Path) })]
         )
         {
             Targets = summary.Targets,

@@ -45,7 +45,14 @@ internal sealed record WaitingRows(string Subject, string? Machine, long? Rows, 
 {
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
 
-    public bool IsOverdue(DateTimeOffset now) => now - Since > Patience;
+    /// <summary>The path of the database or copy. Only the run that has found the rows knows it.</summary>
+    [JsonIgnore]
+    public TreePath Path { get; init; }
+
+    /// <summary>Whether a person has accepted that they are not merged.</summary>
+    public bool IsAcknowledged { get; init; }
+
+    public bool IsOverdue(DateTimeOffset now) => !IsAcknowledged && now - Since > Patience;
 }
 
 [JsonSourceGenerationOptions(
@@ -215,7 +222,7 @@ internal sealed record MergeRecord(
                     {
                         Machine = one.Machine ?? node,
                         Rows = one.Rows,
-                        Reason = one.Reason,
+                        Reason = one.IsAcknowledged ? $"{one.Reason} (acknowledged)" : one.Reason,
                         Since = one.Since,
                         Overdue = one.IsOverdue(now),
                     }),

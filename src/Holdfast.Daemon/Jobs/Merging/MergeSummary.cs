@@ -12,6 +12,9 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     // Applications may insert a row before those that refer to it, so a few are always on their way.
     private const int UsualEmptyPercent = 1;
 
+    /// <summary>Databases whose findings a person has acknowledged. What is not merged of them is no failure.</summary>
+    public IReadOnlySet<TreePath> Acknowledged { get; init; } = new HashSet<TreePath>();
+
     /// <summary>Reports of whole databases that were merged.</summary>
     private IReadOnlyList<MergeReport> Databases { get; } = [.. reports.Where(report => report is { Database: not null, Key: null, IsOther: false })];
 
@@ -50,7 +53,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
 
     /// <summary>Whether something could not be merged. Files that only have the name of a database are no failure.</summary>
     public bool HasProblems =>
-        Failed.Count > 0 || Databases.Any(report => IsFailure(report) || report.Refused > 0);
+        Failed.Count > 0 || Databases.Any(report => IsFailure(report) || (report.Refused > 0 && !Acknowledged.Contains(report.Database!.Value)));
 
     /// <summary>The counts: rows instead of files.</summary>
     public Tally Tally
@@ -108,7 +111,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             : $"has {HumanFormat.Of(merged.Displaced, "earlier value")} that sources have corrected",
         "see its table holdfast_replaced, and delete the rows there that you do not need");
 
-    private static bool IsFailure(MergeReport report) => report is { Problem: not null, IsForeign: false };
+    private bool IsFailure(MergeReport report) => report is { Problem: not null, IsForeign: false } && !Acknowledged.Contains(report.Database!.Value);
 
     /// <summary>Merged databases in which more rows lack their content than applications can be writing just now.</summary>
     public IEnumerable<Finding> IncompleteFindings =>
@@ -141,12 +144,23 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
 
     /// <summary>What people should know of the databases of one store.</summary>
     /// <param name="job">The job.</param>
-    public IEnumerable<Finding> Findings(string job)
+    /// <param name="isEarlier">Whether the reports are about earlier versions.</param>
+    public IEnumerable<Finding> Findings(string job, bool isEarlier = false)
     {
+        const string giveUp = "acknowledge this, and later runs succeed without them";
+        var subject = isEarlier ? "has an earlier version that " : "";
         foreach (var database in Databases.Where(report => report.Problem is not null))
-            yield return new Finding("not-merged", Severity.Warning, database.Database!.Value, database.Problem!, "the other databases are merged. To leave this one out, add its path to 'exclude'");
-        var refused = Rejected.Where(row => row.Refused > 0).ToList();
-        if (refused.Count > 0)
-            yield return new Finding("rows-rejected", Severity.Warning, TreePath.Root, $"{HumanFormat.Of(refused.Count, "row")} cannot be merged, for example {refused[0].Key} of {refused[0].Database}: {refused[0].Problem}", $"list them: holdfast plan {job}");
+        {
+            yield return new Finding(
+                isEarlier ? BalanceFindings.VersionNotMerged : BalanceFindings.NotMerged, Severity.Warning, database.Database!.Value, subject + database.Problem,
+                $"the other databases are merged. If its rows cannot be saved, {giveUp}");
+        }
+        foreach (var refused in Rejected.Where(row => row.Refused > 0).GroupBy(row => row.Database!.Value))
+        {
+            yield return new Finding(
+                isEarlier ? BalanceFindings.VersionNotMerged : BalanceFindings.RowsRejected, Severity.Warning, refused.Key,
+                $"{subject}has {HumanFormat.Of(refused.Count(), "row")} that cannot be merged, for example {refused.First().Key}: {refused.First().Problem}",
+                $"if they cannot be corrected, {giveUp}{(isEarlier ? "" : $". To list them: holdfast plan {job}")}");
+        }
     }
 }

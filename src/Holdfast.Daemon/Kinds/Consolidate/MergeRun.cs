@@ -565,7 +565,9 @@ internal sealed class MergeRun(
         );
         _reports.AddRange(found);
         _findings.AddRange(
-            new MergeSummary(found).Findings(_job.Name).Select(finding => finding with { Store = store })
+            new MergeSummary(found)
+                .Findings(_job.Name, request.Fetched is { IsEarlier: true })
+                .Select(finding => finding with { Store = store })
         );
         foreach (var built in found.Where(report => report.Temporary is not null))
             await PublishAsync(built, cancellation);
@@ -621,21 +623,6 @@ internal sealed class MergeRun(
 
     private async Task<RunRecord> EndAsync(string[] read, CancellationToken cancellation)
     {
-        var (merged, now) = (new MergeSummary([.. Notices, .. _reports]), time.GetUtcNow());
-        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged);
-        record.Write(config, _job);
-        var overdue = record.Waiting.Where(one => one.IsOverdue(now)).ToList();
-        // A database with a finding of its own needs no second one.
-        var named = _findings.Select(finding => MergeRecord.KeyOf(finding.Path)).ToHashSet(StringComparer.Ordinal);
-        var findings = merged
-            .MergedFindings.Concat(
-                overdue
-                    .Where(one => !named.Contains(one.Subject))
-                    .DistinctBy(one => one.Machine)
-                    .Select(BalanceFindings.Describe)
-            )
-            .Concat(BalanceFindings.Find(_job.Name, last, record, merged.IsCounted));
-        _findings.AddRange(findings.Select(finding => finding with { Store = to.Facts.Name }));
         var open = await state.Findings.ListAsync(
             FindingFilter.Open with
             {
@@ -644,6 +631,25 @@ internal sealed class MergeRun(
             int.MaxValue,
             cancellation
         );
+        var now = time.GetUtcNow();
+        var merged = new MergeSummary([.. Notices, .. _reports])
+        {
+            Acknowledged = BalanceFindings.FindAcknowledged(_findings, open, now),
+        };
+        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged);
+        record.Write(config, _job);
+        var overdue = record.Waiting.Where(one => one.IsOverdue(now)).ToList();
+        // A database with a finding of its own needs no second one.
+        var named = _findings.Select(finding => finding.Path).ToHashSet();
+        var findings = merged
+            .MergedFindings.Concat(
+                overdue
+                    .Where(one => !named.Contains(one.Path))
+                    .DistinctBy(one => one.Machine)
+                    .Select(BalanceFindings.Describe)
+            )
+            .Concat(BalanceFindings.Find(_job.Name, last, record, merged.IsCounted));
+        _findings.AddRange(findings.Select(finding => finding with { Store = to.Facts.Name }));
         _findings.AddRange(open.Where(BalanceFindings.Stays).Select(known => known.Finding));
         await state.Runs.AddOperationsAsync(
             run.Record.Id,
@@ -658,11 +664,11 @@ internal sealed class MergeRun(
                 .DistinctBy(finding => (finding.Code, finding.Path));
             await state.Findings.ReplaceAsync(_job.Name, store, Scope.All, [.. own], now, cancellation);
         }
-        var waiting = record.Waiting.FirstOrDefault(one => !named.Contains(one.Subject));
+        var waiting = record.Waiting.FirstOrDefault(one => !named.Contains(one.Path));
         var ended = run.Record with
         {
             State =
-                merged.HasProblems || overdue.Exists(one => !named.Contains(one.Subject))
+                merged.HasProblems || overdue.Exists(one => !named.Contains(one.Path))
                     ? RunState.Partial
                     : RunState.Succeeded,
             Tally = merged.Tally,
