@@ -139,6 +139,15 @@ public static class SetRules
             : $"its newest file is {set.Newest}, not {marker}";
     }
 
+    /// <summary>The stores that are to have a set. A rented machine that has vanished needs none.</summary>
+    public static IEnumerable<KnownReceiver> ReceiversOf(SetOverview known, SetDelivery delivery)
+    {
+        ArgumentNullException.ThrowIfNull(known);
+        return known.Receivers.Where(one =>
+            delivery.IsFor(one.Report, one.Node.Role) && (one.Node.IsDurable || one.Silence < Patience.Present)
+        );
+    }
+
     /// <summary>Why the files of a node are not distributed as the job says, until somebody acts; null if they are.</summary>
     public static string? FindObstacle(SetReport report, SetDelivery delivery)
     {

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
-/// <summary>Starts jobs that distribute sets as soon as a new set is complete, or files are getting too old. Their own turns come once a minute.</summary>
+/// <summary>Starts jobs that distribute sets as soon as a new set is complete, has arrived or cannot arrive, or files are getting too old. Their own turns come once a minute.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="open">Opens the registry.</param>
 /// <param name="start">Starts a job soon.</param>
@@ -17,6 +17,7 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
     private readonly Dictionary<string, string> _started = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (bool IsLacking, bool HasFailed)> _progress = new(StringComparer.Ordinal);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -38,6 +39,7 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
     private void Look(JobConfig job, SetOverview known)
     {
         var (options, delivery) = (job.OptionsOf<DistributeOptions>(), SetRules.DeliveryOf(known, job.Name, job.From!));
+        if (HasProgressed(job, known, delivery)) start(job);
         // Nodes look for sets only after a run has told them what is distributed.
         var isTold = options.IsTold(job, delivery);
         var occasion = isTold ? SetRules.Propose(known, delivery, options.DemandsOf(job))?.Set.Id : NotTold;
@@ -47,5 +49,15 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
         if (occasion is null || _started.GetValueOrDefault(job.Name) == occasion) return;
         _started[job.Name] = occasion;
         start(job);
+    }
+
+    // The result of the last run is what people see.
+    private bool HasProgressed(JobConfig job, SetOverview known, SetDelivery delivery)
+    {
+        var lacking = SetRules.ReceiversOf(known, delivery).Where(one => delivery.Set is { } set && one.Report.Set?.Id != set.Id).ToList();
+        var now = (IsLacking: lacking.Count > 0, HasFailed: lacking.Exists(one => one.Report.Problem is not null));
+        var before = _progress.GetValueOrDefault(job.Name);
+        _progress[job.Name] = now;
+        return (before.IsLacking && !now.IsLacking) || before.HasFailed != now.HasFailed;
     }
 }

@@ -87,7 +87,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             if (isNews && delivery.Set is not null) continue;
 
             var lacking = Lacking(known, delivery, run.Trigger == RunTrigger.Command && time.GetElapsedTime(began) < Settling);
-            progress.TotalOperations = ReceiversOf(known, delivery).Count();
+            progress.TotalOperations = SetRules.ReceiversOf(known, delivery).Count();
             var passed = time.GetElapsedTime(started);
             var isComing = passed < LongestMaking + options.Quiet && known.Sets.Any(set => set.Report.Share == delivery.Share && set.IsPresent && IsAwaited(set));
             // A node reports the files of changed filters a moment after it has learned of them.
@@ -157,7 +157,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var others = FindObstacles(known, delivery).Concat(FindStale(known, delivery, ages, options.FreshWithin)).ToArray();
         findings.AddRange(others.Select(finding => finding with { Store = run.Destination }));
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
-        var receivers = ReceiversOf(known, delivery).Count();
+        var receivers = SetRules.ReceiversOf(known, delivery).Count();
         var missing = lacking.Count(one => !one.IsExpected);
         var tally = new Tally { Entries = receivers, Checks = receivers, Done = receivers - lacking.Count, Failed = missing };
         if (question is not null) return run with { State = RunState.Refused, Tally = tally, Reasons = question.Reason, Message = question.Text };
@@ -171,10 +171,6 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         text += string.Concat(others.Select(finding => $"; {finding.Message}"));
         return run with { State = missing + others.Length > 0 ? RunState.Partial : RunState.Succeeded, Tally = tally, Message = text };
     }
-
-    // A rented machine that has vanished needs no set.
-    private static IEnumerable<KnownReceiver> ReceiversOf(SetOverview known, SetDelivery delivery) => known.Receivers
-        .Where(one => delivery.IsFor(one.Report, one.Node.Role) && (one.Node.IsDurable || one.Silence < Patience.Present));
 
     private static IEnumerable<Finding> FindObstacles(SetOverview known, SetDelivery delivery) => delivery.OffersAmong(known.Sets)
         .Where(offer => offer.IsPresent).Select(offer => (offer.Node.Name, Obstacle: SetRules.FindObstacle(offer.Report, delivery)))
@@ -210,7 +206,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     {
         var lacking = new List<LackingStore>();
         if (delivery.Set is not { } set) return lacking;
-        foreach (var receiver in ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id))
+        foreach (var receiver in SetRules.ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id))
         {
             var isAway = receiver.Silence >= Patience.Present;
             // What was wrong with an earlier set says nothing of this one.

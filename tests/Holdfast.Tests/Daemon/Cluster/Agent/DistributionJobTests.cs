@@ -168,6 +168,30 @@ public sealed class DistributionJobTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
+    [Theory]
+    [InlineData("one", null)]
+    [InlineData(null, "the disk is full")]
+    public async Task A_set_that_arrives_or_cannot_arrive_starts_the_job_once(string? received, string? problem)
+    {
+        await JoinAsync();
+        await ReceiveAsync(null);
+        await ReportAsync(_first, Set("one"), hours: 0);
+        await RunAsync();
+        var started = new List<string>();
+        var config = new HoldfastConfig { File = "holdfast.yaml", StateDirectory = _directory.Path, Stores = [], Jobs = [_job] };
+        using var end = new CancellationTokenSource();
+        var running = new SetMonitor(config, _ => ValueTask.FromResult<IRegistry>(_registry), job => started.Add(job.Name), _time).RunAsync(end.Token);
+        await LookAsync(2);
+        Assert.Empty(started);
+
+        await ReceiveAsync(new ReceiverReport { Store = "sets", Share = "training", Labels = ["trainer"], Set = received is null ? null : Set(received), Problem = problem });
+        await LookAsync(3);
+
+        Assert.Equal(["sets"], started);
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
     [Fact]
     public async Task A_set_that_gets_too_old_starts_the_job_once()
     {
