@@ -167,18 +167,18 @@ internal static class ClusterCommand
         {
             // The command may run at each start of a machine.
             var config = daemon.Load().Config;
-            var missing = wanted.Where(share => config?.Stores.Any(store => (share.IsReceiver ? store.Receive : store.Share) == share.Name && store.Path == share.Path) != true).ToArray();
-            if (missing.FirstOrDefault(share => !share.IsReceiver) is { } unshared)
-                throw new CommandException(ExitCode.Usage, $"--share: {daemon.ConfigFile} exists and does not share {unshared.Path} as {unshared.Name}; add 'share: {unshared.Name}' to its store there");
+            var missing = wanted.Where(share => config is null || !Has(config, share)).ToArray();
+            foreach (var share in missing.Where(share => !share.IsReceiver))
+            {
+                RequireDirectory(share);
+                if (config?.Stores.FirstOrDefault(store => store.Share == share.Name || store.Name == share.Name || store.Path == share.Path) is { } other)
+                    throw new CommandException(ExitCode.Usage, $"--share: {daemon.ConfigFile} has the store '{other.Name}' already; give it 'path: {share.Path}' and 'share: {share.Name}' there");
+            }
             string[] added = [.. labels.Except(config?.Cluster.Labels ?? [], StringComparer.Ordinal)];
             if (missing.Length + added.Length > 0) Extend(globals, parse, config, missing, added);
             return;
         }
-        foreach (var share in wanted.Where(share => !Directory.Exists(share.Path)))
-        {
-            if (!share.IsReceiver) throw new CommandException(ExitCode.Usage, $"--share: directory not found: {share.Path}");
-            Directory.CreateDirectory(share.Path);
-        }
+        foreach (var share in wanted) RequireDirectory(share);
         var text = ConfigInit.Write(wanted, labels);
         var result = daemon.Load(daemon.NewConfigFile, text);
         if (result.Config is null)
@@ -190,26 +190,35 @@ internal static class ClusterCommand
         globals.Screen(parse).Note(Printable.Text($"Created {daemon.NewConfigFile}"));
     }
 
-    private static void Extend(GlobalOptions globals, ParseResult parse, HoldfastConfig? config, SharedDirectory[] receivers, string[] labels)
+    private static bool Has(HoldfastConfig config, SharedDirectory directory) =>
+        config.Stores.Any(store => (directory.IsReceiver ? store.Receive : store.Share) == directory.Name && store.Path == directory.Path);
+
+    private static void RequireDirectory(SharedDirectory directory)
+    {
+        if (directory.IsReceiver) Directory.CreateDirectory(directory.Path);
+        else if (!Directory.Exists(directory.Path)) throw new CommandException(ExitCode.Usage, $"--share: directory not found: {directory.Path}");
+    }
+
+    private static void Extend(GlobalOptions globals, ParseResult parse, HoldfastConfig? config, SharedDirectory[] directories, string[] labels)
     {
         var daemon = globals.Daemon(parse);
         var before = daemon.Settings.Read();
         var text = config is null ? before : labels.Aggregate(before, ConfigText.AddLabel);
-        foreach (var receiver in config is null ? [] : receivers)
+        foreach (var directory in config is null ? [] : directories)
         {
-            var present = config!.Stores.FirstOrDefault(store => store.Receive == receiver.Name && store.Path is not null);
+            var present = config!.Stores.FirstOrDefault(store => directory.IsReceiver && store.Receive == directory.Name && store.Path is not null);
             // Programs may be reading the sets that were received there.
             if (present is not null && Path.Exists(Path.Combine(present.Path!, "current")))
-                throw new CommandException(ExitCode.Usage, $"--receive: {receiver.Name} is received in {present.Path} already; to move it, change the store '{present.Name}' in {daemon.ConfigFile}");
-            text = present is null ? ConfigText.AddReceiver(text, receiver) : ConfigText.SetPath(text, present.Name, receiver.Path);
-            Directory.CreateDirectory(receiver.Path);
+                throw new CommandException(ExitCode.Usage, $"--receive: {directory.Name} is received in {present.Path} already; to move it, change the store '{present.Name}' in {daemon.ConfigFile}");
+            text = present is null ? ConfigText.AddStore(text, directory) : ConfigText.SetPath(text, present.Name, directory.Path);
+            RequireDirectory(directory);
         }
         var result = daemon.Load(daemon.ConfigFile, text);
         if (result.Config is not { } changed || labels.Except(changed.Cluster.Labels).Any()
-            || !receivers.All(receiver => changed.Stores.Any(store => store.Receive == receiver.Name && store.Path == receiver.Path)))
+            || !directories.All(directory => Has(changed, directory)))
         {
             ConfigCommand.Print(globals.Screen(parse), result);
-            throw new CommandException(ExitCode.Usage, $"{daemon.ConfigFile} was not changed; add 'receive' to a store and 'labels' to 'cluster' there yourself");
+            throw new CommandException(ExitCode.Usage, $"{daemon.ConfigFile} was not changed; add 'share' or 'receive' to a store, and 'labels' to 'cluster' there yourself");
         }
         if (!daemon.Settings.Save(text, SettingsFile.Digest(before), isForDaemon: true))
             throw new CommandException(ExitCode.Failed, $"{daemon.ConfigFile} was changed meanwhile; try again");

@@ -142,9 +142,12 @@ public static class ConfigInit
         return text.ToString();
     }
 
-    /// <summary>The store for the sets of a share, as one line of a configuration.</summary>
-    internal static string EntryOf(SharedDirectory receiver) =>
-        $"{YamlText.Scalar($"{receiver.Name}-sets")}: {{ kind: local, path: {YamlText.Quoted(receiver.Path)}, receive: {YamlText.Scalar(receiver.Name)} }}";
+    /// <summary>The store of a share, or for its sets, as one line of a configuration.</summary>
+    internal static string EntryOf(SharedDirectory directory)
+    {
+        var (name, field) = directory.IsReceiver ? ($"{directory.Name}-sets", "receive") : (directory.Name, "share");
+        return $"{YamlText.Scalar(name)}: {{ kind: local, path: {YamlText.Quoted(directory.Path)}, {field}: {YamlText.Scalar(directory.Name)} }}";
+    }
 
     /// <summary>A job that restores a few files after each run of another one, as one line of a configuration.</summary>
     internal static string DrillOf(string name, string job, string store) =>

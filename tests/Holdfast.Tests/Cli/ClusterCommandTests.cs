@@ -40,6 +40,12 @@ public sealed class ClusterCommandTests : IDisposable
         Assert.True(exitCode == 0, error);
         Assert.Contains("belongs to the cluster already, as worker", output, StringComparison.Ordinal);
         Assert.Equal(identity.Id, ClusterIdentity.Load(StateDirectory)!.Id);
+
+        var models = _place.Make("models");
+        Assert.Contains("has the store 'games' already", (await RunAsync(token, "cluster", "join", "--share", "games=models")).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync(token, "cluster", "join", "--share", "models=models")).ExitCode);
+        var config = Reading.Good(await File.ReadAllTextAsync(Path.Combine(_place.Path, "holdfast.yaml"), Cancellation));
+        Assert.Equal([(games, "games"), (models, "models")], config.Stores.Select(store => (store.Path!, store.Share!)));
     }
 
     [Fact]

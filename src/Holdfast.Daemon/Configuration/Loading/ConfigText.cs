@@ -6,9 +6,9 @@ namespace Holdfast.Daemon.Configuration.Loading;
 /// </summary>
 public static class ConfigText
 {
-    /// <summary>Adds a store that receives sets.</summary>
-    public static string AddReceiver(string text, SharedDirectory receiver) =>
-        AddEntry(text, "stores", ConfigInit.EntryOf(receiver));
+    /// <summary>Adds a store that is shared, or receives sets.</summary>
+    public static string AddStore(string text, SharedDirectory directory) =>
+        AddEntry(text, "stores", ConfigInit.EntryOf(directory));
 
     /// <summary>Adds a label to the node.</summary>
     public static string AddLabel(string text, string label) =>

@@ -17,7 +17,7 @@ public sealed class ConfigTextTests
     {
         var before = Reading.Good(text);
 
-        text = ConfigText.AddReceiver(text, new SharedDirectory("training", "/srv/first", IsReceiver: true));
+        text = ConfigText.AddStore(text, new SharedDirectory("training", "/srv/first", IsReceiver: true));
         text = ConfigText.AddLabel(ConfigText.SetPath(text, "training-sets", "/srv/a, b"), "trainer");
 
         var after = Reading.Good(text);
