@@ -142,16 +142,23 @@ internal sealed class StatusReader(
             },
         ];
 
+    private ValueTask<IStore> OpenInTimeAsync(string name, bool writable, CancellationToken cancellation) =>
+        AskInTimeAsync(name, token => open(name, writable, token), cancellation);
+
     // A run tries a stalled line again for minutes.
-    private async ValueTask<IStore> OpenInTimeAsync(string name, bool writable, CancellationToken cancellation)
+    private async ValueTask<T> AskInTimeAsync<T>(
+        string name,
+        Func<CancellationToken, ValueTask<T>> ask,
+        CancellationToken cancellation
+    )
     {
         if (config.FindStore(name) is not { IsRemote: true })
-            return await open(name, writable, cancellation);
+            return await ask(cancellation);
         using var limit = new CancellationTokenSource(StorePresence.Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return await open(name, writable, either.Token);
+            return await ask(either.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -175,11 +182,25 @@ internal sealed class StatusReader(
         var now = time.GetUtcNow();
         var opened = error is null ? (await stores.FindAsync(store.Name, cancellation)).Store : null;
         var disks = await state.Stores.DisksAsync(store.Name, cancellation);
+        string? deltas = null;
+        try
+        {
+            if (opened is not null)
+                deltas = await AskInTimeAsync(
+                    store.Name,
+                    token => WholeFileRenewal.DescribeAsync(opened, now, token),
+                    cancellation
+                );
+        }
+        catch (StoreException e)
+        {
+            error = e;
+        }
         string?[] messages =
         [
             absence?.Text ?? error?.Cause,
             disks.Count > 1 ? DiskText.Of(disks, opened?.Facts, now) : null,
-            opened is null ? null : await WholeFileRenewal.DescribeAsync(opened, now, cancellation),
+            deltas,
         ];
         var trouble = absence is null ? "failing" : "absent";
         return new()
