@@ -37,6 +37,9 @@ public sealed record KnownTree
     /// <summary>The tree.</summary>
     public required TreeId Id { get; init; }
 
+    /// <summary>The name of its node, if the registry has learned of the tree from a holder; null otherwise.</summary>
+    public string? OriginName { get; init; }
+
     /// <summary>Its session; null when its node has not reported it to this registry.</summary>
     public string? Session { get; init; }
 

@@ -100,6 +100,9 @@ public sealed record Assignment(TreeId Tree, string Store, string Rule, IReadOnl
 {
     /// <summary>Whether the tree may vanish at any time, also where its node does not: it is then on another machine.</summary>
     public bool IsEphemeral { get; init; }
+
+    /// <inheritdoc cref="KnownTree.OriginName"/>
+    public string? OriginName { get; init; }
 }
 
 /// <summary>A place of a copy.</summary>
@@ -137,6 +140,9 @@ public sealed record TreeStatus
 
     /// <summary>Whether only holders have reported it, as that of a node which came and went while the registry was lost.</summary>
     public bool IsOnlyInCopies { get; init; }
+
+    /// <inheritdoc cref="KnownTree.OriginName"/>
+    public string? OriginName { get; init; }
 
     /// <summary>Whether its node cannot read it, by its last report.</summary>
     public bool IsUnreadable { get; init; }

@@ -59,6 +59,7 @@ public static class CopyRules
             IsEphemeral = tree.IsEphemeral,
             IsRemote = tree.IsRemote,
             IsOnlyInCopies = tree.Session is null,
+            OriginName = tree.OriginName,
             IsUnreadable = tree is { Problem: not null, IsShared: true },
             Ended = tree.Unreachable ?? (tree.IsShared ? null : now - tree.Gone),
             Files = tree.Files,

@@ -144,6 +144,9 @@ public sealed record CopyReport
     /// <summary>The tree.</summary>
     public required TreeId Tree { get; init; }
 
+    /// <summary>The name that the node of the tree had when the copy was begun; null if the holder does not know it.</summary>
+    public string? OriginName { get; init; }
+
     /// <summary>Name of the holder's store.</summary>
     public required string Store { get; init; }
 

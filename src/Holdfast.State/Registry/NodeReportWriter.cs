@@ -173,10 +173,10 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
         }
     }
 
-    private async Task<long> AddTreeAsync(TreeId tree) =>
+    private async Task<long> AddTreeAsync(TreeId tree, string? originName = null) =>
         (await _session.QueryAsync(
-            "INSERT INTO trees (node, share, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared) VALUES ($1, $2, 0, 0, 0, 0, 0, 0, 0) RETURNING id",
-            row => row.Int64(0), tree.Node, tree.Share))[0];
+            "INSERT INTO trees (node, share, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared, origin_name) VALUES ($1, $2, 0, 0, 0, 0, 0, 0, 0, $3) RETURNING id",
+            row => row.Int64(0), tree.Node, tree.Share, originName))[0];
 
     private async Task AddChangesAsync(long tree, IReadOnlyList<ChangedFile> changes)
     {
@@ -227,7 +227,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
         {
             var isKnown = known.Remove((copy.Tree, copy.Store), out var before);
             var tree = isKnown ? before.Tree
-                : await _session.QueryAsync("SELECT id FROM trees WHERE node = $1 AND share = $2", row => row.Int64(0), copy.Tree.Node, copy.Tree.Share) is [var found] ? found : await AddTreeAsync(copy.Tree);
+                : await _session.QueryAsync("SELECT id FROM trees WHERE node = $1 AND share = $2", row => row.Int64(0), copy.Tree.Node, copy.Tree.Share) is [var found] ? found : await AddTreeAsync(copy.Tree, copy.OriginName);
             var session = copy.Missing.Count > MaxMissing ? null : copy.Session;
             // Holders with an earlier version of Holdfast say it of whole copies alone.
             var content = copy.Content ?? (copy is { Session: { } whole, HasMore: false } ? CopyContent.Of(whole, copy.Generation) : null);

@@ -413,12 +413,12 @@ public sealed class Registry : IRegistry
         var (session, time) = (transaction.Session, transaction.Time);
         var copies = await session.QueryAsync(
             """
-            SELECT c.tree, t.node, t.share, c.store, c.rule, c.dropping, t.session, t.shared, origin.reported, origin.state, c.session, t.ephemeral, c.generation
+            SELECT c.tree, t.node, t.share, c.store, c.rule, c.dropping, t.session, t.shared, origin.reported, origin.state, c.session, t.ephemeral, c.generation, t.origin_name
             FROM copies c JOIN trees t ON t.id = c.tree LEFT JOIN nodes origin ON origin.id = t.node
             WHERE c.node = $1 AND c.rule IS NOT NULL AND c.surplus IS NULL ORDER BY t.share, t.node, c.store
             """,
             row => (Id: row.Int64(0), Tree: new TreeId(row.Text(1), row.Text(2)), Store: row.Text(3), Rule: row.Text(4), HasLeave: RegistryTables.HasLeave(row.Int64OrNull(5), time), Session: row.TextOrNull(6),
-                IsThere: row.Flag(7) && row.Int64OrNull(8) is { } reported && time.Since(reported) < Patience.Present && (NodeState)row.Int64(9) is NodeState.Active or NodeState.Draining, IsComplete: !row.IsNull(10), IsEphemeral: row.Flag(11), Generation: row.Int64(12)),
+                IsThere: row.Flag(7) && row.Int64OrNull(8) is { } reported && time.Since(reported) < Patience.Present && (NodeState)row.Int64(9) is NodeState.Active or NodeState.Draining, IsComplete: !row.IsNull(10), IsEphemeral: row.Flag(11), Generation: row.Int64(12), OriginName: row.TextOrNull(13)),
             node);
         if (copies.Count == 0) return [];
         var others = (await session.QueryAsync(
@@ -430,7 +430,7 @@ public sealed class Registry : IRegistry
             [
                 // A node also copies from another store of its own, until the copy is complete, and has the last changes of a tree that is gone.
                 .. (copy.IsThere ? new[] { copy.Tree.Node } : []).Concat(Holders(others[copy.Id].Where(other => other.Node != node || !copy.IsComplete || (!copy.IsThere && other.Generation > copy.Generation)), copy.Session, copy.IsThere || copy.IsComplete)).Distinct(StringComparer.Ordinal),
-            ]) { IsEphemeral = copy.IsEphemeral }),
+            ]) { IsEphemeral = copy.IsEphemeral, OriginName = copy.OriginName }),
         ];
 
         // An older copy is better than none once the tree is gone, and worse than one that is complete.

@@ -83,13 +83,14 @@ internal static class RegistryTables
         var (session, time) = (transaction.Session, transaction.Time);
         var nodes = (await NodesAsync(transaction)).ToDictionary(node => node.Node.Id, StringComparer.Ordinal);
         var trees = await session.QueryAsync(
-            "SELECT id, node, share, session, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared, problem, files, bytes, clock_since, machine, gone, clock_unreachable FROM trees WHERE $1 = 0 OR id = $1 ORDER BY id" + (isLocked ? " FOR UPDATE" : ""),
+            "SELECT id, node, share, session, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared, problem, files, bytes, clock_since, machine, gone, clock_unreachable, origin_name FROM trees WHERE $1 = 0 OR id = $1 ORDER BY id" + (isLocked ? " FOR UPDATE" : ""),
             row =>
             {
                 var (node, reported, _) = nodes.GetValueOrDefault(row.Text(1));
                 return new TreeRow(row.Int64(0), new KnownTree
                 {
                     Id = new TreeId(row.Text(1), row.Text(2)),
+                    OriginName = row.TextOrNull(18),
                     Session = row.TextOrNull(3),
                     Generation = row.Int64(4),
                     Unnamed = row.Int64(5),

@@ -181,6 +181,19 @@ public abstract partial class RegistryContract
     }
 
     [Fact]
+    public async Task A_node_that_only_a_holder_knows_keeps_its_name_for_further_copies()
+    {
+        var (_, holders, _) = await ClusterAsync(copies: 2, holders: 2);
+        var tree = new TreeId("0123456789abcdef", "games");
+        holders[0].Hold(new CopyReport { Tree = tree, OriginName = "spot-9", Store = "copies", Session = "s1", Files = 1 });
+
+        await PassAsync(TimeSpan.FromMinutes(1), holders);
+
+        Assert.Equal("spot-9", (await StatusAsync(tree)).OriginName);
+        Assert.Equal("spot-9", holders[1].View.Assignments.Single(one => one.Tree == tree).OriginName);
+    }
+
+    [Fact]
     public async Task Of_very_many_files_the_newest_are_named_and_all_are_counted()
     {
         const int files = 12_000;

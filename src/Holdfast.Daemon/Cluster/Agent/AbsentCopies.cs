@@ -102,7 +102,7 @@ internal sealed class AbsentCopies(
                 .Concat(others.Select(copy => copy.Node));
             absent.Add(
                 new AbsentCopy(
-                    CopyRuns.DirectoryOf(node, tree.Tree),
+                    CopyRuns.DirectoryOf(node?.Name ?? tree.OriginName, tree.Tree),
                     node?.Seen ?? default,
                     isComing ? null : token => OpenAsync(tree.Tree, [.. holders.Distinct()], token)
                 )

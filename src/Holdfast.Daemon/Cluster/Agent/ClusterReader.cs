@@ -1,4 +1,5 @@
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Engine.Cluster;
@@ -130,7 +131,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
     private ClusterTreeRow Tree(TreeStatus tree, IReadOnlyList<FileAtRisk> files, Dictionary<string, ClusterNode> nodes, string reader) => new()
     {
         Share = tree.Tree.Share,
-        Node = NameOf(tree.Tree.Node, nodes),
+        Node = nodes.GetValueOrDefault(tree.Tree.Node)?.Name ?? CopyRuns.NodeDirectoryOf(tree.OriginName, tree.Tree.Node),
         State = StateOf(tree, files, nodes.GetValueOrDefault(tree.Tree.Node), reader),
         Job = tree.Rule,
         Copies = tree.Copies,

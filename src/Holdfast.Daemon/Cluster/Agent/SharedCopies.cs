@@ -20,7 +20,7 @@ internal static class SharedCopies
         if (store.Share is not { } share || identity.View is not { } view) return [];
         var name = new SharePart(store.Parts > 1 ? PathParts.Of(path, store.Parts) : 1, store.Parts).NameIn(share);
         var nodes = view.Nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
-        var directory = CopyRuns.DirectoryOf(nodes.GetValueOrDefault(identity.Id), new TreeId(identity.Id, name));
+        var directory = CopyRuns.DirectoryOf(nodes.GetValueOrDefault(identity.Id)?.Name, new TreeId(identity.Id, name));
         return view.Places.Where(place => place.Share == name).Select(place => new CopyRow
         {
             Store = place.Store,

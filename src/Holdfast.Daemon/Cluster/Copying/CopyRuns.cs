@@ -31,7 +31,14 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     private static readonly TimeSpan DefaultWholeEvery = TimeSpan.FromDays(30);
 
     /// <summary>The directory of a copy in its store.</summary>
-    public static string DirectoryOf(ClusterNode? node, TreeId tree) => $"{(node is null ? "" : $"{node.Name}.")}{ClusterNode.ShortId(tree.Node)}/{tree.Share}";
+    public static string DirectoryOf(string? nodeName, TreeId tree) => $"{NodeDirectoryOf(nodeName, tree.Node)}/{tree.Share}";
+
+    /// <summary>The directory with the copies of a node, <c>NAME.ID</c>. Merging and restoring expect it at the top of a store.</summary>
+    public static string NodeDirectoryOf(string? name, string id) => $"{(name is null ? "" : $"{name.Replace('/', '_')}.")}{ClusterNode.ShortId(id)}";
+
+    /// <summary>The name of the node in the directory of a copy; null if it has none.</summary>
+    public static string? NodeNameOf(HeldCopy copy) =>
+        copy.Directory.LastIndexOf($".{ClusterNode.ShortId(copy.Node)}/", StringComparison.Ordinal) is > 0 and var end ? copy.Directory[..end] : null;
 
     /// <summary>Name under which runs know a copy, which is a store of its own.</summary>
     public static string NameOf(HeldCopy copy) => copy.Place.Name;

@@ -288,7 +288,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
 
     private async Task<HeldCopy> BeginAsync(CancellationToken cancellation)
     {
-        var copy = new HeldCopy { Node = _tree.Node, Share = _tree.Share, Store = _assignment.Store, Rule = _assignment.Rule, Directory = CopyRuns.DirectoryOf(Origin, _tree), Content = "" };
+        var copy = new HeldCopy { Node = _tree.Node, Share = _tree.Share, Store = _assignment.Store, Rule = _assignment.Rule, Directory = CopyRuns.DirectoryOf(Origin?.Name ?? _assignment.OriginName, _tree), Content = "" };
         copy = _copy is null ? copy : copy with { Directory = _copy.Directory };
         await services.Inspector.ReleaseAsync(copy, cancellation);
         copy = await services.Runs.PrepareAsync(copy, cancellation);

@@ -272,6 +272,7 @@ internal sealed class TreeCopies
             return [.. _copies.Values.Select(one => new CopyReport
             {
                 Tree = one.Copy.Tree,
+                OriginName = CopyRuns.NodeNameOf(one.Copy),
                 Store = one.Copy.Store,
                 Session = one.Confirmed == 0 || one.Copy.Drop is not null || IsRefuted(one) ? null : one.Copy.Session,
                 HasMore = one.Copy.HasMore,

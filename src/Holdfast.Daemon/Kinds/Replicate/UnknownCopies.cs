@@ -77,11 +77,13 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
             .Where(entry => entry is { IsDirectory: true, Path.Depth: 2 })
             .Select(entry => (Node: entry.Path.Parent.ToString(), Tree: TreePath.Show(entry.Path.Name)))
             .ToListAsync(cancellation);
-        // The tree of a node that was removed is named by its id.
+        // The tree of a node that was removed is named by its id, or by NAME.ID.
         string[] known =
         [
             .. cluster.Nodes.Select(node => node.Id),
-            .. cluster.Trees.Select(tree => tree.Node).Where(node => node.Length == ClusterNode.ShortIdLength),
+            .. cluster
+                .Trees.Select(tree => tree.Node.Split('.')[^1])
+                .Where(node => node.Length == ClusterNode.ShortIdLength),
             .. CopyRuns.ReadCopies(config).Select(copy => copy.Node),
         ];
         return directories.FindAll(copy => !known.Any(node => IsOf(copy.Node, node)));

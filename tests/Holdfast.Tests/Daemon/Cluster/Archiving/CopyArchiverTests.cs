@@ -356,7 +356,7 @@ public sealed class CopyArchiverTests : CopyFixture
         }
         var tree = _box.Share(share, Session, files: 0);
         var content = CopyContent.Of(Session, 0);
-        var copy = new HeldCopy { Node = tree.Node, Share = share, Store = "copies", Directory = CopyRuns.DirectoryOf(_box.Node, tree), Rule = "keep", Session = Session, Content = content, Bytes = Size };
+        var copy = new HeldCopy { Node = tree.Node, Share = share, Store = "copies", Directory = CopyRuns.DirectoryOf(_box.Node.Name, tree), Rule = "keep", Session = Session, Content = content, Bytes = Size };
         Copies.Save(await Runs.PrepareAsync(copy, Cancellation));
         Directory.CreateDirectory(In(share));
         await File.WriteAllTextAsync(In($"{share}/game"), share, Cancellation);
