@@ -203,10 +203,10 @@ internal static class ClusterCommand
     {
         var daemon = globals.Daemon(parse);
         var before = daemon.Settings.Read();
-        var text = config is null ? before : labels.Aggregate(before, ConfigText.AddLabel);
-        foreach (var directory in config is null ? [] : directories)
+        var text = labels.Aggregate(before, ConfigText.AddLabel);
+        foreach (var directory in directories)
         {
-            var present = config!.Stores.FirstOrDefault(store => directory.IsReceiver && store.Receive == directory.Name && store.Path is not null);
+            var present = config?.Stores.FirstOrDefault(store => directory.IsReceiver && store.Receive == directory.Name && store.Path is not null);
             // Programs may be reading the sets that were received there.
             if (present is not null && Path.Exists(Path.Combine(present.Path!, "current")))
                 throw new CommandException(ExitCode.Usage, $"--receive: {directory.Name} is received in {present.Path} already; to move it, change the store '{present.Name}' in {daemon.ConfigFile}");

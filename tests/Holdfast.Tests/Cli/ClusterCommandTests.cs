@@ -48,6 +48,21 @@ public sealed class ClusterCommandTests : IDisposable
         Assert.Equal([(games, "games"), (models, "models")], config.Stores.Select(store => (store.Path!, store.Share!)));
     }
 
+    [Theory]
+    [InlineData("server: { listen: off }\n", 0)]
+    [InlineData("stores: [\n", 2)]
+    public async Task A_configuration_gets_its_first_store_if_that_makes_it_valid(string text, int expected)
+    {
+        await using var cluster = await TestCluster.StartAsync(Cancellation);
+        var file = Path.Combine(_place.Path, "holdfast.yaml");
+        await File.WriteAllTextAsync(file, text, Cancellation);
+        _place.Make("games");
+
+        var (exitCode, _, _) = await RunAsync(cluster.Token(NodeRole.Ephemeral).Format(), "cluster", "join", "--share", "games=games");
+
+        Assert.Equal((expected, expected != 0), (exitCode, await File.ReadAllTextAsync(file, Cancellation) == text));
+    }
+
     [Fact]
     public async Task A_machine_joins_with_labels_and_a_directory_for_sets()
     {

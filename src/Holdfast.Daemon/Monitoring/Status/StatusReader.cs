@@ -162,7 +162,10 @@ internal sealed class StatusReader(
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw StorePresence.Silent(name);
+            var silence = StorePresence.Silent(name);
+            // The next status does not wait again.
+            unavailableStores?.Missed(name, silence.Cause);
+            throw silence;
         }
     }
 
