@@ -87,6 +87,8 @@ internal sealed class CopyInspector(
     {
         await HasDirectoryAsync(copy, cancellation);
         await state.Stores.ForgetAsync(CopyRuns.NameOf(copy), cancellation);
+        // The registry gives a place to one holder. What is there already is from a lost coordinator.
+        await state.Stores.TakeOverAsync(CopyRuns.NameOf(copy), true, cancellation);
     }
 
     /// <summary>
