@@ -36,6 +36,28 @@ public sealed class TreeCopierTests : CopyFixture
         await copying;
     }
 
+    [Fact]
+    public async Task A_new_copy_continues_what_a_lost_coordinator_has_written()
+    {
+        Installation = new Installation("new", "new-hub");
+        var lost = new WriterRecord { Run = "20200101-000000-0000", Started = Time.GetUtcNow(), Installation = new Installation("lost", "hub"), Sources = ["/games"] };
+        var earlier = await CopyAsync("games");
+        await UpdateAsync(earlier);
+        Copies.Remove(earlier.Tree, earlier.Store);
+        await File.WriteAllBytesAsync(In("copies/n1/games/.holdfast/writers/last.json"), lost.Write(), Cancellation);
+        await File.WriteAllTextAsync(In("games/one"), "one", Cancellation);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var (network, lines) = (new Network(In("games")) { IsThere = true }, new Lines());
+
+        var copying = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, lines)).RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.Report().Any(copy => copy.Problem is not null || copy.Session is not null), "the first run to end");
+
+        Assert.Null(Assert.Single(Copies.Report()).Problem);
+        Assert.True(File.Exists(In("copies/n1/games/one")));
+        await end.CancelAsync();
+        await copying;
+    }
+
     [Theory]
     [InlineData(StoreFault.Other)]
     [InlineData(StoreFault.Transient)]
