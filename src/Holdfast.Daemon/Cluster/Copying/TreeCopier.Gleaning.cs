@@ -8,13 +8,17 @@ namespace Holdfast.Daemon.Cluster.Copying;
 
 // An incomplete copy has older files than its position says, so positions cannot tell which of two copies is better.
 // Between such a copy and another one, only newer or absent files are transferred.
+// A complete copy can have newer files than its position says: they changed again before it read them.
 internal sealed partial class TreeCopier
 {
+    // No absent file is as new as that.
+    private const long OnlyPresent = long.MaxValue;
     private const long GapMargin = 3600 * 1_000_000_000L;
 
     // The positions of other holders and copies whose newer files this copy has.
     private readonly Dictionary<string, TreePosition> _gleaned = [];
     private bool _isCurrent;
+    private bool _hasReadOrigin;
 
     // The earliest modification time of files that this copy may have missed; null if it has missed none.
     private long? _gap;
@@ -34,6 +38,9 @@ internal sealed partial class TreeCopier
             || (other.Generation == own.Generation && IsIncomplete)
         );
 
+    // Other origins come back, and then bring each copy up to date.
+    private bool MayHaveLastChanges(TreePosition? other) => _hasReadOrigin && IsEphemeral && other == Position;
+
     /// <returns>Why not everything was taken; null when it was.</returns>
     private async Task<string?> GleanAsync(
         string node,
@@ -42,10 +49,20 @@ internal sealed partial class TreeCopier
         CancellationToken cancellation
     )
     {
-        var hasMore = IsOf(other, HeldCopy.Incomplete);
-        if (IsOf(other, HeldCopy.Damaged) || !(hasMore || IsIncomplete) || _gleaned.GetValueOrDefault(node) == other)
+        var hasMore = IsOf(other, HeldCopy.Incomplete) || IsIncomplete;
+        if (
+            IsOf(other, HeldCopy.Damaged)
+            || !(hasMore || MayHaveLastChanges(other))
+            || _gleaned.GetValueOrDefault(node) == other
+        )
             return null;
-        var (_, problem) = await TakeNewerAsync(At(node), other, long.MinValue, waiting, cancellation);
+        var (_, problem) = await TakeNewerAsync(
+            At(node),
+            other,
+            hasMore ? long.MinValue : OnlyPresent,
+            waiting,
+            cancellation
+        );
         if (problem is null)
             _gleaned[node] = other;
         return problem;
@@ -62,14 +79,15 @@ internal sealed partial class TreeCopier
         foreach (var other in OwnOthers.Where(one => Position is not null && one.Lost is []))
         {
             var isAhead = hasJustGone && other.Session == _copy!.Session && other.Generation > _copy.Generation;
-            if (other.Missing.Count == 0 && !isAhead)
+            var hasMore = other.Missing.Count > 0 || isAhead;
+            if (!hasMore && !MayHaveLastChanges(other.Position))
                 continue;
             if (_gleaned.GetValueOrDefault(other.Place.Name) == other.Position)
                 continue;
             var (_, problem) = await TakeNewerAsync(
                 token => services.Inspector.OpenAsync(other, token),
                 other.Position!,
-                long.MinValue,
+                hasMore ? long.MinValue : OnlyPresent,
                 waiting,
                 cancellation
             );
@@ -135,7 +153,8 @@ internal sealed partial class TreeCopier
         if (await FindNewerAsync(copy, open, since, waiting) is not { Count: > 0 } newer)
             return (false, null);
         var content = CopyContent.Add(copy.Content ?? "", other.Session, other.Generation, isOrigin: false);
-        services.Copies.Note(_copy = copy = copy with { HasMore = true, Content = content });
+        if (since != OnlyPresent)
+            services.Copies.Note(_copy = copy = copy with { HasMore = true, Content = content });
         var run = await TakeAsync(copy, open, newer, cancellation);
         services.Copies.Note(
             _copy = copy with { Bytes = copy.Bytes + run.Tally.BytesDone, Files = copy.Files + run.Tally.Creates }
@@ -162,7 +181,7 @@ internal sealed partial class TreeCopier
             )
             .Where(both =>
                 both.Right is { IsDirectory: false } file
-                && file.Mtime >= since
+                && (file.Mtime >= since || both.Left is { GoneAt: 0 })
                 && !(both.Left?.Source.Mtime >= file.Mtime)
             )
             .Select(both => new ScopeItem(both.Right!.Path, false))

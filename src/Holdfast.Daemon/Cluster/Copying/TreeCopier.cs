@@ -67,6 +67,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     private long _compared;
     private string? _lastProblem;
     private bool _wasAway;
+    private bool _namedOrigin;
 
     private ReplicationRule? Rule => services.View()?.Rules.FirstOrDefault(rule => rule.Name == _assignment.Rule);
 
@@ -110,6 +111,10 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     private async Task<bool> TryAsync(CancellationToken waiting, CancellationToken cancellation)
     {
         var (problem, hasOrigin, isAway) = ((string?)null, false, false);
+        // Other copies may have got newer files at the same position since they were last compared.
+        var namesOrigin = _assignment.From.Contains(_tree.Node);
+        if (_isCurrent || (_namedOrigin && !namesOrigin)) _gleaned.Clear();
+        _namedOrigin = namesOrigin;
         foreach (var node in _assignment.From)
         {
             try
@@ -142,7 +147,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a share; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
         if (problem is null && _lastProblem is not null) services.Log.Info("cluster", "copying a share again", ("share", _tree.Share), ("node", NameOf(_tree.Node)));
         services.Copies.NoteProblem(_tree, _assignment.Store, problem);
-        (_lastProblem, _isCurrent) = (problem, hasOrigin);
+        (_lastProblem, _isCurrent, _hasReadOrigin) = (problem, hasOrigin, _hasReadOrigin || hasOrigin);
         return problem is null;
     }
 

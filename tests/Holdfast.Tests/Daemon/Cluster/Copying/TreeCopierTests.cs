@@ -148,6 +148,31 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.Equal((new TreePosition("session", 1), true), Copies.All.Select(copy => (copy.Position, copy.HasMore)).Single());
     }
 
+    [Theory]
+    [InlineData("held")]
+    [InlineData("full/n1/games")]
+    public async Task The_last_changes_of_a_rented_machine_come_from_another_copy_at_the_same_position(string other)
+    {
+        Write("games", "first", minute: 1);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var assignment = new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]) { IsEphemeral = true };
+        var copier = new TreeCopier(assignment, Services(network, new Lines()));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.All is [{ Session: not null }], "the first copy");
+
+        Write(other, "last", minute: 2);
+        Write(other, "deleted at the origin", minute: 2, "two");
+        if (other == "held") network.Holder = (In(other), new TreePosition("session", 1));
+        else Copies.Save(Copies.All[0] with { Store = "full" });
+        copier.Update(assignment with { From = other == "held" ? ["holder"] : [] });
+        await AdvanceUntilAsync(() => File.ReadAllText(In("copies/n1/games/one")) == "last", "the newer file");
+        await end.CancelAsync();
+        await copying;
+
+        Assert.Equal((false, false), (File.Exists(In("copies/n1/games/two")), Copies.Find(assignment.Tree, "copies")!.HasMore));
+    }
+
     [Fact]
     public async Task Once_the_origin_is_gone_newer_files_come_from_an_incomplete_copy_of_the_same_node()
     {
