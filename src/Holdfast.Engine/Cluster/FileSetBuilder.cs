@@ -58,7 +58,8 @@ public sealed class FileSetBuilder(int maxNames) : IDisposable
         _bytes += entry.IsFile ? entry.Size : 0;
         if (++_files <= maxNames)
             _names.Add(SetFile.Of(entry));
-        if (_newest is null || entry.Mtime >= _newest.Mtime)
+        // A marker is small, and often written in the same tick of the clock as the last file.
+        if (_newest is null || (entry.Mtime, -entry.Size).CompareTo((_newest.Mtime, -_newest.Size)) >= 0)
             _newest = entry;
         return true;
     }

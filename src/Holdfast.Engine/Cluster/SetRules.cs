@@ -134,7 +134,9 @@ public static class SetRules
             return $"files changed {HumanFormat.Time(report.Quiet)} ago";
         if (report.IsBeingChecked)
             return "its files are being checked";
-        return marker is null || set.Newest?[(set.Newest.LastIndexOf('/') + 1)..] == marker
+        var last = set.Names.Max(file => file.Mtime);
+        var newest = set.Names.Where(file => last is not null && file.Mtime == last).Select(file => file.Path);
+        return marker is null || newest.Append(set.Newest).Any(path => path?[(path.LastIndexOf('/') + 1)..] == marker)
             ? null
             : $"its newest file is {set.Newest}, not {marker}";
     }

@@ -53,6 +53,18 @@ public sealed class SetRulesTests
         Assert.Equal("its newest file is hex8/2p.npz, not _SUCCESS", SetRules.Explain(written.Report, Quiet, "_SUCCESS"));
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(10, 500)]
+    public void A_marker_may_have_the_time_of_the_last_file(int maxNames, long size)
+    {
+        using var builder = new FileSetBuilder(maxNames);
+        foreach (var file in (SetFile[])[new("_SUCCESS", size), new("manifest.json", 20)])
+            builder.Add((file with { Mtime = 7 }).ToEntry());
+
+        Assert.Null(SetRules.Explain(Offer("a", builder.Build(), minutes: 5).Report, Quiet, "_SUCCESS"));
+    }
+
     [Fact]
     public void A_much_smaller_set_needs_approval()
     {
