@@ -7,6 +7,9 @@ namespace Holdfast.State.Registry;
 /// <summary>The registry of a cluster, in an embedded database or in one that several coordinators share.</summary>
 public sealed class Registry : IRegistry
 {
+    // No node can use up the epochs by reporting a very high one.
+    private const int MaxEpochGap = 1000;
+
     /// <summary>Name of the embedded database in the state directory.</summary>
     public const string FileName = "registry.db";
 
@@ -23,9 +26,13 @@ public sealed class Registry : IRegistry
     private readonly TimeProvider _time;
     private RegistryVersion? _newest;
     private CachedView? _view;
+    private volatile LaterEpoch? _later;
 
     /// <summary>How long copies stay that are not needed.</summary>
     internal TimeSpan Spare { get; init; } = Patience.Spare;
+
+    // What rented machines report is no proof, so a person decides.
+    private long LaterSeen => _later is { } later && _time.GetElapsedTime(later.Reported) < Patience.Present ? later.Epoch : 0;
 
     internal Registry(IRegistryDatabase database, TimeProvider time) => (_database, _time, _clock) = (database, time, new RegistryClock(database, time));
 
@@ -180,16 +187,17 @@ public sealed class Registry : IRegistry
     /// <inheritdoc/>
     public async ValueTask<ClusterState> ReportAsync(NodeReport report, DateTimeOffset now, CancellationToken cancellation)
     {
-        var (result, isDue) = await ChangeAsync(
+        var (result, isDue, epoch) = await ChangeAsync(
             async transaction =>
             {
                 var result = await new NodeReportWriter(transaction, report, now).WriteAsync();
                 if (result == ReportResult.Taken && transaction.ReplacedBy is null) await SetTables.WriteAsync(transaction, report);
-                return (result, result == ReportResult.Taken && transaction.ReplacedBy is null && await CopyAssigner.IsDueAsync(transaction));
+                return (result, result == ReportResult.Taken && transaction.ReplacedBy is null && await CopyAssigner.IsDueAsync(transaction), transaction.Version.Epoch);
             },
             cancellation);
         if (result == ReportResult.Suspended)
             throw new RegistryException("Another machine uses the identity of this node, probably a copy of its disk. On both, join again with a new token: holdfast cluster join --again", RegistryRefusal.Suspended);
+        if (report.Registry is { } seen && seen.Epoch - epoch is > 0 and <= MaxEpochGap) _later = new LaterEpoch(seen.Epoch, _time.GetTimestamp());
         if (isDue)
         {
             var ended = await ChangeAsync(transaction => CopyAssigner.AssignAsync(transaction, now, Spare), cancellation);
@@ -209,7 +217,13 @@ public sealed class Registry : IRegistry
     }
 
     /// <inheritdoc/>
-    public async ValueTask<ClusterState> ReadAsync(CancellationToken cancellation) => await ReadAsync(transaction => RegistryTables.ViewAsync(transaction, isComplete: true), cancellation);
+    public async ValueTask<ClusterState> ReadAsync(CancellationToken cancellation)
+    {
+        var view = await ReadAsync(transaction => RegistryTables.ViewAsync(transaction, isComplete: true), cancellation);
+        return view.Problem is null && LaterSeen > view.Registry.Epoch
+            ? view with { Problem = $"Rented nodes do not follow this coordinator: they have seen epoch {LaterSeen} of the registry, and it has epoch {view.Registry.Epoch}. If no other coordinator answers, run 'holdfast cluster promote' here" }
+            : view;
+    }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<(string Node, StoreReport Store)>> StoresAsync(CancellationToken cancellation) =>
@@ -355,7 +369,7 @@ public sealed class Registry : IRegistry
         await ChangeAsync(
             async transaction =>
             {
-                await transaction.BeginEpochAsync(new RegistryVersion(seen, "", 0));
+                await transaction.BeginEpochAsync(new RegistryVersion(Math.Max(seen, LaterSeen), "", 0));
                 return transaction.Version;
             },
             cancellation,
@@ -499,6 +513,8 @@ public sealed class Registry : IRegistry
             throw;
         }
     }
+
+    private sealed record LaterEpoch(long Epoch, long Reported);
 
     private sealed record CachedView(ClusterState View, long Layout, long Stamp);
 }

@@ -188,6 +188,21 @@ public abstract partial class RegistryContract
     }
 
     [Fact]
+    public async Task Rented_nodes_that_have_seen_a_later_epoch_are_a_problem_until_the_promotion()
+    {
+        var (_, holders, _) = await ClusterAsync(copies: 1, holders: 1);
+        var rented = new FakeNode("rented", NodeRole.Ephemeral);
+        await JoinAsync(rented);
+        rented.Seen = holders[0].Seen! with { Epoch = 4 };
+        await ReportAsync(rented);
+        Assert.Contains("holdfast cluster promote", (await Registry.ReadAsync(Cancellation)).Problem, StringComparison.Ordinal);
+
+        Assert.Equal(5, (await Registry.BeginEpochAsync(0, Now, Cancellation)).Epoch);
+
+        Assert.Null((await Registry.ReadAsync(Cancellation)).Problem);
+    }
+
+    [Fact]
     public async Task Two_registries_with_one_epoch_drop_nothing_until_one_is_promoted()
     {
         var (_, holders, tree) = await ClusterAsync(copies: 1, holders: 2);

@@ -58,6 +58,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
             .Where(one => one.Finding.Code == Lost && !one.IsActive(time.GetUtcNow())).Select(one => one.Finding.Path).ToHashSet();
         endangered = [.. endangered.Where(tree => tree.State != "lost" || !noted.Contains(PathOf(tree)))];
         var tally = new Tally { Entries = trees.Length, Checks = trees.Length, Done = trees.Length - endangered.Length, Failed = endangered.Length };
+        if (cluster.Problem is { } problem) return run with { State = RunState.Partial, Tally = tally, Message = problem };
         if (endangered.Length == 0) return run with { State = RunState.Succeeded, Tally = tally };
         var (files, bytes) = (endangered.Sum(tree => tree.FilesAtRisk), endangered.Sum(tree => tree.BytesAtRisk));
         return run with { State = RunState.Partial, Tally = tally, Message = $"{(files == 0 ? "an unknown number of files" : $"{HumanFormat.Of(files, "file")} ({HumanFormat.Bytes(bytes)})")} in {HumanFormat.Of(endangered.Length, "share")} have too few copies" };
