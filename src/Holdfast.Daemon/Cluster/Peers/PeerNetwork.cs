@@ -51,6 +51,7 @@ internal sealed class PeerNetwork : IPeerNetwork
     private readonly ReverseDialer _dialer;
     private readonly OpenTrees _open;
     private readonly PeerRoutes _routes;
+    private readonly MovedCoordinators _moved;
     private PeerServer? _server;
     private string? _answered;
     private long? _renewed;
@@ -67,7 +68,8 @@ internal sealed class PeerNetwork : IPeerNetwork
         _connections = new PeerConnections(_directory, dialer, options.Log, options.Time);
         _dialer = new ReverseDialer(identity, _directory, dialer, Reverse, options.Log, options.Time, options.Random);
         _open = new OpenTrees(options.Trees, options.Time);
-        _routes = new PeerRoutes(identity, _open, options.Trees, options.Coordinator, _connections);
+        _moved = new MovedCoordinators(identity.Id, ExchangeAddressesAsync, options.Time);
+        _routes = new PeerRoutes(identity, _open, options.Trees, options.Coordinator, _connections, _moved);
     }
 
     /// <summary>Hosts and ports under which others reach this node; none when nobody can. Reports contain them.</summary>
@@ -75,6 +77,9 @@ internal sealed class PeerNetwork : IPeerNetwork
 
     /// <summary>What answers other nodes, for those who look it over.</summary>
     public PeerServer Server => _server!;
+
+    /// <summary>Ends when the calls have ended by which coordinators and nodes find each other.</summary>
+    public Task Searching => Task.WhenAll(_looking, _moved.Asking);
 
     private ReverseListener Reverse { get; } = new();
 
@@ -205,7 +210,7 @@ internal sealed class PeerNetwork : IPeerNetwork
     {
         if (_end.IsCancellationRequested) return;
         await _end.CancelAsync();
-        await _looking;
+        await Searching;
         _end.Dispose();
         await _dialer.DisposeAsync();
         _connections.Dispose();
@@ -251,7 +256,8 @@ internal sealed class PeerNetwork : IPeerNetwork
         if (_options.Config.Registry is null && _looking.IsCompleted && (_looked is not { } last || _options.Time.GetElapsedTime(last) >= LookEvery))
         {
             _looked = _options.Time.GetTimestamp();
-            _looking = LookAsync(JsonSerializer.SerializeToUtf8Bytes(report with { Registry = view.Registry }, ClusterJson.Default.NodeReport));
+            _looking = Task.WhenAll(
+                LookAsync(JsonSerializer.SerializeToUtf8Bytes(report with { Registry = view.Registry }, ClusterJson.Default.NodeReport)), _moved.AnnounceAsync(view, Addresses));
         }
         return _other is { } other && other.Registry.Epoch > view.Registry.Epoch ? other : view;
     }
@@ -266,12 +272,21 @@ internal sealed class PeerNetwork : IPeerNetwork
         }
     }
 
+    private async Task<IReadOnlyList<string>?> ExchangeAddressesAsync(string node, IReadOnlyList<string> addresses)
+    {
+        if (_end.IsCancellationRequested) return null;
+        var (type, end) = (ClusterJson.Default.IReadOnlyListString, _end.Token);
+        try { return await SendAsync(node, Post("coordinator", JsonSerializer.SerializeToUtf8Bytes(addresses, type)), type, Patience, end); }
+        // It is away, or has an earlier version.
+        catch (Exception e) when (e is PeerException or OperationCanceledException || IsOfConnection(e, end)) { return null; }
+    }
+
     // The coordinator that answered last, then all others that are known.
     private IEnumerable<string> Coordinators()
     {
         var known = _directory.View?.Nodes.Where(node => node.Role == NodeRole.Coordinator && node.Id != _identity.Id && (node.Addresses.Count > 0 || _connections.IsAttached(node.Id))).ToArray() ?? [];
         var reached = known.SelectMany(node => node.Addresses).ToHashSet(StringComparer.Ordinal);
-        var all = known.Select(node => node.Id).Concat(_identity.Coordinators.Concat(_options.Config.Coordinators).Where(address => !reached.Contains(address))).Distinct(StringComparer.Ordinal).ToList();
+        var all = known.Select(node => node.Id).Concat(_identity.Coordinators.Concat(_options.Config.Coordinators).Concat(_moved.Addresses.Except(Addresses)).Where(address => !reached.Contains(address))).Distinct(StringComparer.Ordinal).ToList();
         return _answered is { } last && all.Remove(last) ? all.Prepend(last) : all;
     }
 
@@ -295,6 +310,7 @@ internal sealed class PeerNetwork : IPeerNetwork
             catch (PeerException e) when (e.Refusal is null or RegistryRefusal.Unavailable or RegistryRefusal.Standby) { problems.Add($"{_directory.NameOf(coordinator)}: {e.Message}"); }
             catch (Exception e) when (IsOfConnection(e, cancellation)) { problems.Add($"{_directory.NameOf(coordinator)}: {(e is OperationCanceledException ? "no answer in time" : e.Message)}"); }
         }
+        _moved.Search(_directory.View);
         throw new PeerException(problems.Count == 0 ? "no coordinator is known; name one in cluster.coordinators" : $"no coordinator answers: {string.Join("; ", problems)}");
     }
 

@@ -19,7 +19,7 @@ namespace Holdfast.Daemon.Cluster.Peers;
 internal sealed record PeerAccess(NodeRole? Role, long? MaxBody, bool IsOfCoordinators = false);
 
 /// <summary>What nodes ask of each other.</summary>
-internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, ISharedTrees trees, ICoordinator? coordinator, PeerConnections connections) : IDisposable
+internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, ISharedTrees trees, ICoordinator? coordinator, PeerConnections connections, MovedCoordinators moved) : IDisposable
 {
     private const long Small = 16 << 10;
     private const long Large = 64 << 20;
@@ -41,6 +41,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         api.MapPost("/parts/take", Answer(TakePartAsync)).WithMetadata(new PeerAccess(NodeRole.Source, Small, true));
         api.MapPost("/parts/report", Answer(ReportPartAsync)).WithMetadata(new PeerAccess(NodeRole.Source, Small, true));
         api.MapPost("/renew", Answer(RenewAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small, true));
+        api.MapPost("/coordinator", Answer(ExchangeAddressesAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small));
         api.MapPost("/reverse", Answer(ReverseAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small));
         var tree = api.MapGroup("/trees/{node}/{share}");
         tree.MapPost("/facts", Tree((context, lease) => WriteAsync(context, TreeServer.Facts(lease.Store)))).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
@@ -120,6 +121,13 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         var (request, name) = (await reader.ReadToEndAsync(context.RequestAborted), context.Request.Query["name"].ToString());
         if (identity.Authority!.Renew(request, name.Length > 0 ? name : "node", Caller(context)) is { } certificates) await WriteAsync(context, certificates);
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private async Task ExchangeAddressesAsync(HttpContext context)
+    {
+        var addresses = await ReadAsync(context, ClusterJson.Default.IReadOnlyListString);
+        if (addresses.Count > 0 && Caller(context).Role == NodeRole.Coordinator) moved.Addresses = addresses;
+        await WriteAsync(context, moved.Addresses, ClusterJson.Default.IReadOnlyListString);
     }
 
     private async Task ReverseAsync(HttpContext context)

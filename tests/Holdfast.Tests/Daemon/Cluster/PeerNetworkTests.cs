@@ -136,6 +136,28 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task Nodes_learn_from_a_holder_where_their_coordinator_has_moved()
+    {
+        var time = new TestTime(TimeProvider.System.GetUtcNow());
+        await using var cluster = await TestCluster.StartAsync(Cancellation, time);
+        await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
+        var spot = await cluster.AddAsync("spot", NodeRole.Ephemeral, true, Cancellation);
+        var report = new NodeReport { Node = spot.Identity.Id, Session = "s", Number = 1 };
+        await cluster.MoveFirstAsync(Cancellation);
+        await Assert.ThrowsAsync<PeerException>(async () => await spot.Network.ReportAsync(report, Cancellation));
+        await spot.Network.Searching;
+
+        await cluster.First.Network.ReportAsync(report with { Node = cluster.First.Identity.Id }, Cancellation);
+        await cluster.First.Network.Searching;
+        time.Advance(TimeSpan.FromSeconds(15));
+        await Assert.ThrowsAsync<PeerException>(async () => await spot.Network.ReportAsync(report, Cancellation));
+        await spot.Network.Searching;
+
+        var view = await spot.Network.ReportAsync(report, Cancellation);
+        Assert.Equal(cluster.First.Network.Addresses, view.Nodes.Single(node => node.Name == "first").Addresses);
+    }
+
+    [Fact]
     public async Task Holders_go_on_reading_while_no_coordinator_answers()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);

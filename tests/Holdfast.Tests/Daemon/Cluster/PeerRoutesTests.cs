@@ -26,6 +26,7 @@ public sealed class PeerRoutesTests
         ["POST /peer/v1/parts/take"] = ("401", "403", "in", "in", "in"),
         ["POST /peer/v1/parts/report"] = ("401", "403", "in", "in", "in"),
         ["POST /peer/v1/renew"] = ("401", "in", "in", "in", "in"),
+        ["POST /peer/v1/coordinator"] = ("401", "in", "in", "in", "in"),
         ["POST /peer/v1/reverse"] = ("401", "in", "in", "in", "in"),
         [$"POST {Tree}/facts"] = ("401", "403", "403", "in", "in"),
         [$"POST {Tree}/entry"] = ("401", "403", "403", "in", "in"),

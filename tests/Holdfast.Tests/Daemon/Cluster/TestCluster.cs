@@ -78,6 +78,16 @@ internal sealed class TestCluster : ICoordinator, IAsyncDisposable
     public async Task<TestNode> AddAsync(string name, NodeRole role, bool isReachable, CancellationToken cancellation) =>
         await StartAsync(await JoinAsync(name, role, cancellation), isReachable, cancellation);
 
+    /// <summary>Starts the first coordinator at another address, of which no node is told.</summary>
+    public async Task MoveFirstAsync(CancellationToken cancellation)
+    {
+        var (before, others) = (First, _running.ToArray());
+        _running.Clear();
+        First = await StartAsync(before.Identity, isReachable: true, cancellation);
+        await before.Network.DisposeAsync();
+        _running.InsertRange(0, others);
+    }
+
     /// <summary>Sets the state of a node, and tells all.</summary>
     public void Set(string node, NodeState state)
     {
