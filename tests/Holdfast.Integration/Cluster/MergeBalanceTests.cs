@@ -192,6 +192,7 @@ public sealed class MergeBalanceTests : IDisposable
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
 
         Assert.True((await hub.ReadAsync()).Balances is [{ Merged: 19, Removed: 1 }]);
+        Assert.Contains("without edits after", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
 
         File.Delete(merged);
         ClusterMachine.Run("sqlite3", merged, "CREATE TABLE games (game_id TEXT PRIMARY KEY, board TEXT)");

@@ -129,10 +129,10 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             "check whether 'where', 'tables' or 'into' leave those rows out, or the application has deleted them")),
         .. Notices.Select(merged => new Finding(
             BalanceFindings.MergedAgain, Severity.Warning, TreePath.From(merged.Merged!), merged.Notice!,
-            "if that was not intended, put the earlier file back in its place; then acknowledge this")),
+            "repeat the edits that it lacks, or put the earlier file back in its place; then acknowledge this")),
         .. Failed.Select(merged => new Finding(
             "merged-database", Severity.Error, TreePath.From(merged.Merged!), merged.Problem!,
-            "if it is only locked, the next run continues; if it is damaged, restore it from a copy, or move it away to have what the sources still have merged again")),
+            "if it is only locked, the next run continues; if it is damaged, move it away: a cluster continues its newest intact copy, and otherwise the sources are merged again")),
         .. Databases.SelectMany(report => report.LeftOut.Select(rows => (report.Database, rows)))
             .GroupBy(one => one.rows.Table, StringComparer.OrdinalIgnoreCase)
             .Select(same => new Finding(

@@ -88,7 +88,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         try
         {
             if (last is not null) return await _recovery.ReplaceLostAsync(tree, last, to, notices, cancellation);
-            return MergeRecord.Exists(config, run.Job) ? null : await _recovery.BeginAsync(tree, MergeRecord.RuleOf(run.Job).Into, to, cancellation);
+            return MergeRecord.Exists(config, run.Job) ? null : await _recovery.BeginAsync(tree, MergeRecord.RuleOf(run.Job).Into, to, notices, cancellation);
         }
         catch (RegistryException e) { return $"other nodes may have copies of the merged databases: {e.Message}"; }
     }

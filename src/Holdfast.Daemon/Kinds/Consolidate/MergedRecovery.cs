@@ -23,12 +23,20 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
         Encoding.Unicode.GetBytes(DatabaseMerger.MarkerTable),
     ];
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+
+    // Such names are not shared.
+    private static readonly TreePath Fetched = TreePath.From(".fetched-merged-database");
     private static readonly FilterSet TopFiles = new([FilterRule.Parse("- */", "merged databases")]);
     private readonly ConcurrentDictionary<string, long> _waitingSince = new(StringComparer.Ordinal);
 
-    /// <summary>Fetches all that are shared as a tree, on a machine that has not merged before.</summary>
-    public async Task<string?> BeginAsync(string tree, MergedName into, IStore to, CancellationToken cancellation) =>
-        await RunAsync(tree, into.Matches, !await HasAnyAsync(to, into, cancellation), to, [], cancellation);
+    /// <summary>Fetches all that are shared as a tree, on a machine that has not merged before, and adds a notice for each.</summary>
+    public async Task<string?> BeginAsync(
+        string tree,
+        MergedName into,
+        IStore to,
+        List<MergeReport> notices,
+        CancellationToken cancellation
+    ) => await RunAsync(tree, into.Matches, !await HasAnyAsync(to, into, cancellation), to, notices, cancellation);
 
     /// <summary>Fetches merged databases that were deleted or recreated, and adds a notice for each.</summary>
     public async Task<string?> ReplaceLostAsync(
@@ -89,22 +97,27 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
                 && mayWait
                 && time.GetElapsedTime(_waitingSince.GetOrAdd(tree, time.GetTimestamp())) < Patience
             )
-                return $"{unreached}; merging waits for it, for at most {Patience.TotalMinutes} minutes";
+                return $"{unreached}; merging waits for it, for at most {Patience.TotalMinutes} minutes. If it is gone for good, run: holdfast cluster revoke --force NODE";
+            if (unreached is not null && mayWait)
+                notices.Add(
+                    new() { Merged = tree, Notice = $"may lack edits of the application, because {unreached}" }
+                );
             foreach (var same in newest)
             {
-                var (holder, store, state) = await same.ToAsyncEnumerable()
-                    .FirstOrDefaultAsync(
-                        async (one, token) => !await IsNewAsync(one.Store, one.State, token),
-                        cancellation
-                    );
+                var merged = same.ToAsyncEnumerable()
+                    .Where(async (one, token) => !await IsNewAsync(one.Store, one.State, token));
+                var (holder, _, state) = await merged.FirstOrDefaultAsync(cancellation);
                 if (state is null)
                     continue;
                 var (path, away) = (same.Key, $"move {same.Key}* out of {to.Facts.Location}");
                 var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
                 if (own is null && log is null)
                 {
-                    await FetchAsync(store, state, to, cancellation);
-                    notices.Add(Describe(holder, state));
+                    (holder, _, state) = await merged.FirstOrDefaultAsync(
+                        (one, token) => TryFetchAsync(one.Store, one.State, to, token),
+                        cancellation
+                    );
+                    notices.Add(new() { Merged = path.ToString(), Notice = Describe(holder, state) });
                 }
                 // One that the application has rebuilt without the tables of Holdfast has most of its size.
                 else if (own is null || (own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
@@ -127,15 +140,13 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
             .Where(entry => entry.IsFile && into.Matches(entry.Path.ToString()))
             .AnyAsync(async (file, token) => !await IsNewAsync(to, file, token), cancellation);
 
-    private static MergeReport Describe(CopyHolder holder, Entry state) =>
-        new()
-        {
-            Merged = state.Path.Parent.ToString(),
-            Notice = string.Create(
+    private static string Describe(CopyHolder? holder, Entry? state) =>
+        holder is null || state is null
+            ? "was gone, and is merged again without the application's edits, because all its copies are damaged"
+            : string.Create(
                 CultureInfo.InvariantCulture,
                 $"was gone, and is continued from the copy on {holder.Name}, without edits after {DateTimeOffset.FromUnixTimeMilliseconds(state.Mtime / 1_000_000):yyyy-MM-dd HH:mm:ss} UTC"
-            ),
-        };
+            );
 
     // One that was left behind would damage the copy.
     private static async Task<Entry?> FindLogAsync(IStore to, TreePath path, CancellationToken cancellation) =>
@@ -154,14 +165,21 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
         return !Array.Exists(Markers, marker => start.AsSpan().IndexOf(marker) >= 0);
     }
 
-    // The process that merges runs as the owner of the directory.
-    private static async Task FetchAsync(IStore from, Entry state, IStore to, CancellationToken cancellation)
+    /// <summary>Fetches a state unless it is damaged. Copies keep a damaged database that is still in use.</summary>
+    private static async ValueTask<bool> TryFetchAsync(
+        IStore from,
+        Entry state,
+        IStore to,
+        CancellationToken cancellation
+    )
     {
+        if (await to.StatAsync(Fetched, cancellation) is { } left)
+            await to.DeleteAsync(left, cancellation);
+        // The process that merges runs as the owner of the directory.
         var top = (await to.StatAsync(TreePath.Root, cancellation))!;
-        await using var content = await from.OpenReadAsync(state, cancellation);
         var wanted = new Entry
         {
-            Path = state.Path.Parent,
+            Path = Fetched,
             Kind = EntryKind.File,
             Size = state.Size,
             Mtime = state.Mtime,
@@ -169,6 +187,19 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
             Uid = top.Uid,
             Gid = top.Gid,
         };
-        await to.WriteAsync(new WriteRequest { Wanted = wanted, Content = content }, cancellation);
+        await using (var content = await from.OpenReadAsync(state, cancellation))
+            await to.WriteAsync(new WriteRequest { Wanted = wanted, Content = content }, cancellation);
+        var file = (await to.StatAsync(Fetched, cancellation))!;
+        try
+        {
+            await to.GetCapability<IFormatCheckingStore>()!.CheckFormatAsync(file, _ => new([]), cancellation);
+        }
+        catch (StoreException e) when (e.IsMalformed)
+        {
+            await to.DeleteAsync(file, cancellation);
+            return false;
+        }
+        await to.GetCapability<IMovingStore>()!.MoveAsync(file, state.Path.Parent, cancellation);
+        return true;
     }
 }
