@@ -22,7 +22,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     public IAbsentCopies? Cluster
     {
         get;
-        init => (field, _recovery) = (value, value is null ? null : new MergedRecovery(value, time));
+        init => (field, _recovery) = (value, value is null ? null : new MergedRecovery(value, stores, time));
     }
 
     /// <summary>Called with the name of each copy that has a damaged database.</summary>
@@ -87,8 +87,8 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         if (_recovery is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree) return null;
         try
         {
-            if (last is not null) return await _recovery.ReplaceLostAsync(tree, last, to, notices, cancellation);
-            return MergeRecord.Exists(config, run.Job) ? null : await _recovery.BeginAsync(tree, MergeRecord.RuleOf(run.Job).Into, to, notices, cancellation);
+            if (last is not null) return await _recovery.ReplaceLostAsync(run.Job, tree, last, to, notices, cancellation);
+            return MergeRecord.Exists(config, run.Job) ? null : await _recovery.BeginAsync(run.Job, tree, to, notices, cancellation);
         }
         catch (RegistryException e) { return $"other nodes may have copies of the merged databases: {e.Message}"; }
     }

@@ -3,7 +3,9 @@ using System.Globalization;
 using System.Text;
 using Holdfast.Adapters.Merging;
 using Holdfast.Adapters.Stores;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State.Merging;
@@ -14,7 +16,7 @@ namespace Holdfast.Daemon.Kinds.Consolidate;
 /// Gives a machine the newest copies of the merged databases that it lacks. Sources would bring back the games, but not
 /// what the application has marked and deleted. Its methods return why nothing may be merged yet; null if it may.
 /// </summary>
-internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
+internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, TimeProvider time)
 {
     private const int MaxNew = 1 << 20;
     private static readonly byte[][] Markers =
@@ -31,15 +33,21 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
 
     /// <summary>Fetches all that are shared as a tree, on a machine that has not merged before, and adds a notice for each.</summary>
     public async Task<string?> BeginAsync(
+        JobConfig job,
         string tree,
-        MergedName into,
         IStore to,
         List<MergeReport> notices,
         CancellationToken cancellation
-    ) => await RunAsync(tree, into.Matches, !await HasAnyAsync(to, into, cancellation), to, notices, cancellation);
+    )
+    {
+        var into = MergeRecord.RuleOf(job).Into;
+        var mayWait = !await HasAnyAsync(to, into, cancellation);
+        return await RunAsync(job, tree, into.Matches, mayWait, to, notices, cancellation);
+    }
 
     /// <summary>Fetches merged databases that were deleted or recreated, and adds a notice for each.</summary>
     public async Task<string?> ReplaceLostAsync(
+        JobConfig job,
         string tree,
         MergeRecord last,
         IStore to,
@@ -55,10 +63,13 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
             if (file is null or { Size: 0 } || (file.Btime > counted && await IsNewAsync(to, file, cancellation)))
                 lost.Add(name);
         }
-        return lost.Count == 0 ? null : await RunAsync(tree, lost.Contains, mayWait: true, to, notices, cancellation);
+        return lost.Count == 0
+            ? null
+            : await RunAsync(job, tree, lost.Contains, mayWait: true, to, notices, cancellation);
     }
 
     private async Task<string?> RunAsync(
+        JobConfig job,
         string tree,
         Func<string, bool> isWanted,
         bool mayWait,
@@ -114,7 +125,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
                 if (own is null && log is null)
                 {
                     (holder, _, state) = await merged.FirstOrDefaultAsync(
-                        (one, token) => TryFetchAsync(one.Store, one.State, to, token),
+                        (one, token) => TryFetchAsync(job, one.Store, one.State, to, token),
                         cancellation
                     );
                     notices.Add(new() { Merged = path.ToString(), Notice = Describe(holder, state) });
@@ -166,7 +177,8 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
     }
 
     /// <summary>Fetches a state unless it is damaged. Copies keep a damaged database that is still in use.</summary>
-    private static async ValueTask<bool> TryFetchAsync(
+    private async ValueTask<bool> TryFetchAsync(
+        JobConfig job,
         IStore from,
         Entry state,
         IStore to,
@@ -192,7 +204,10 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, TimeProvider time)
         var file = (await to.StatAsync(Fetched, cancellation))!;
         try
         {
-            await to.GetCapability<IFormatCheckingStore>()!.CheckFormatAsync(file, _ => new([]), cancellation);
+            await using var source = await stores.OpenSourceAsync(to.Facts.Name, job, cancellation);
+            // A store can be configured to treat databases as plain files.
+            if (source.GetCapability<IFormatCheckingStore>() is { } formats)
+                await formats.CheckFormatAsync(file, _ => new([]), cancellation);
         }
         catch (StoreException e) when (e.IsMalformed)
         {
