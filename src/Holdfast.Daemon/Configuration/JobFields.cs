@@ -83,7 +83,7 @@ internal static class JobFields
         Of.Values("windows", new WindowShape(), "Times of the week when the job may run automatically; an unfinished run continues in the next window.", (job, windows) => job with { Windows = windows }) with { DefaultInWords = "always" },
         Of.Values("bandwidth", new BandwidthShape(), "Bandwidth limit in bytes per second, for times of the week or in general; the first match applies.", (job, limits) => job with { Bandwidth = limits }) with { Kinds = Copying, DefaultInWords = "no limit" },
         Of.Value("parts", new CountShape(1, SharePart.Maximum), "Number of parts that nodes of a cluster whose configuration has the job do at the same time: for trees that one machine cannot copy in time.", job => job.Parts, (job, parts) => job with { Parts = parts }) with { Kinds = Dividing },
-        Of.Value("late-after", Interval, "How long the job may go without success before it is overdue.", (job, after) => job with { LateAfter = after }) with { DefaultInWords = "twice the interval, or ten minutes after the scheduled time" },
+        Of.Value("late-after", Interval, "How long the job may go without success before it is overdue.", (job, after) => job with { LateAfter = after }) with { DefaultInWords = "twice the interval and at least five minutes, or ten minutes after the scheduled time" },
         Of.Value("heartbeat", new UrlShape(), "URL of a monitor that is told when the job starts, succeeds and fails.",
             (job, url) => job with { Heartbeat = url }) with { DefaultInWords = "none" },
         // These become the filters of the job, see ConfigBuilder.

@@ -9,6 +9,9 @@ public static class Deadlines
     // A run that is due waits for others on the same store, and for the machine to wake up.
     internal static readonly TimeSpan Grace = TimeSpan.FromMinutes(10);
 
+    // On a busy machine, one run can take longer than a short interval.
+    private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(5);
+
     /// <summary>Since when a success is overdue; null when none is, or when nothing makes the job run of itself.</summary>
     /// <param name="config">The configuration.</param>
     /// <param name="job">The job.</param>
@@ -22,7 +25,7 @@ public static class Deadlines
         if (last is not { } begun) return null;
         if (job.LateAfter is { } promised) return begun + promised;
         DateTimeOffset? due = null;
-        if (Interval(config, job) is { } interval) due = begun + interval * 2;
+        if (PromiseOfInterval(config, job) is { } allowed) due = begun + allowed;
         if (job.Cron is { } cron && CronExpression.Parse(cron).Next(begun, config.TimeZone) is { } named && (due is null || named + Grace < due)) due = named + Grace;
         return due ?? job.After.Select(config.FindJob).OfType<JobConfig>().Select(before => Due(config, before, last)).Max();
     }
@@ -30,7 +33,7 @@ public static class Deadlines
     /// <summary>How long it may go without success; null when the calendar says so, or nothing.</summary>
     public static TimeSpan? Promise(HoldfastConfig config, JobConfig job)
     {
-        return job.LateAfter ?? Interval(config, job) * 2 ?? (job.Cron is not null ? null : job.After.Select(config.FindJob).OfType<JobConfig>().Select(before => Promise(config, before)).Max());
+        return job.LateAfter ?? PromiseOfInterval(config, job) ?? (job.Cron is not null ? null : job.After.Select(config.FindJob).OfType<JobConfig>().Select(before => Promise(config, before)).Max());
     }
 
     /// <summary>The longest time from one run to the next that is in order; null when nothing says one. A job that watches makes a full pass at its rescan alone.</summary>
@@ -39,4 +42,7 @@ public static class Deadlines
         if (!config.Watches(job)) return job.Every;
         return job.Every is { } every && every > job.Rescan ? every : job.Rescan;
     }
+
+    private static TimeSpan? PromiseOfInterval(HoldfastConfig config, JobConfig job) =>
+        Interval(config, job) * 2 is { } twice ? (twice > Shortest ? twice : Shortest) : null;
 }
