@@ -66,6 +66,42 @@ public sealed class StoresElsewhereTests : IAsyncLifetime
         Assert.DoesNotContain(_bucket.Contents.Keys, key => key.Count(letter => letter == '/') > 2 && !key.StartsWith(".holdfast/", StringComparison.Ordinal));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_damaged_merged_database_is_continued_from_its_last_intact_copy()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              games:  { kind: local, path: "{data}/games", share: games }
+              merged: { kind: local, path: "{data}/merged" }
+              cold:   { kind: s3, endpoint: "{{server.Address}}", bucket: b, path-style: true, access-key: key, secret-key: secret }
+            jobs:
+              keep:  { kind: replicate, shares: games, to: cold, copies: 1 }
+              merge: { kind: consolidate, from: games, to: merged, key: games.id, into: all.db, every: 365d }
+            """);
+        foreach (var name in new[] { "games", "merged" }) Directory.CreateDirectory(hub.At(name));
+        ClusterMachine.Run("sqlite3", hub.At("games", "a.db"), "CREATE TABLE games (id TEXT PRIMARY KEY, moves); INSERT INTO games SELECT value, randomblob(500) FROM generate_series(1, 500)");
+        (await hub.RunAsync("cluster", "init", "--name", "hub")).Ended(0);
+        (await hub.RunAsync("run", "merge")).Ended(0);
+        var merged = hub.At("merged", "all.db");
+        ClusterMachine.Run("sqlite3", merged, "DELETE FROM games WHERE id = '1'");
+        await hub.StartAsync();
+        (await hub.RunAsync("pause", "merge")).Ended(0);
+        await hub.UntilAsync(row => row.Trees is [{ State: "safe" }, { State: "safe" }], "the intact copy");
+
+        var content = await File.ReadAllBytesAsync(merged);
+        Array.Clear(content, content.Length / 8192 * 4096, 4096);
+        await File.WriteAllBytesAsync(hub.At("damaged.db"), content);
+        File.Move(hub.At("damaged.db"), merged, overwrite: true);
+        await Eventually.PollAsync(() => hub.RunAsync("findings"), answer => answer.Output.Contains("damaged", StringComparison.Ordinal), answer => $"the damaged copy: {answer.Output}", ClusterFixture.Patience);
+        File.Delete(merged);
+
+        (await hub.RunAsync("run", "merge")).Ended(0);
+        Assert.True((await hub.ReadAsync()).Balances is [{ Merged: 499, Removed: 1 }]);
+    }
+
     private static string[] Find(string drive, string name) =>
         [.. Directory.GetFiles(drive, name, SearchOption.AllDirectories).Where(path => !path.Contains("/.holdfast/", StringComparison.Ordinal))];
 

@@ -410,6 +410,17 @@ public sealed class StatusReaderTests : IAsyncDisposable
         Assert.Equal("Action needed: job mirror needs approval: max-delete: 900 of 1000", (await ReadAsync(daemon)).Row.Summary);
     }
 
+    [Theory]
+    [InlineData(30, null, 300)]
+    [InlineData(600, null, 1200)]
+    [InlineData(30, 45, 45)]
+    public void A_job_is_late_after_twice_its_interval_and_at_least_five_minutes(int every, int? promised, int expected)
+    {
+        var job = _config.Job with { Every = TimeSpan.FromSeconds(every), LateAfter = promised * TimeSpan.FromSeconds(1) };
+
+        Assert.Equal(DateTimeOffset.UnixEpoch.AddSeconds(expected), Deadlines.Due(_config.Config, job, DateTimeOffset.UnixEpoch));
+    }
+
     [Fact]
     public void A_job_by_the_clock_is_late_ten_minutes_after_its_time()
     {
