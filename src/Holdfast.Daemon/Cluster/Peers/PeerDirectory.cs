@@ -25,7 +25,7 @@ internal sealed class PeerDirectory(ClusterIdentity identity, TimeProvider time)
     /// that the registry hears of: the clock of this machine may be wrong, or that of the one which issued the certificate.
     /// </summary>
     /// <exception cref="PeerRefusedException">It is not.</exception>
-    public NodeRole Check(PeerCertificate certificate)
+    public NodeRole Check(PeerCertificate certificate, bool admitsUnknown = false)
     {
         var known = _known;
         if (known.Revoked.Contains(certificate.Id)) throw Refused("the certificate of this node is revoked; join again with a new token: holdfast cluster join --again", RegistryRefusal.Revoked);
@@ -36,7 +36,7 @@ internal sealed class PeerDirectory(ClusterIdentity identity, TimeProvider time)
         }
         // A revoked coordinator could go on issuing certificates.
         else if (known.Revoked.Contains(certificate.Issuer)) throw Refused("the certificate was issued by a revoked coordinator; join again with a new token: holdfast cluster join --again", RegistryRefusal.Revoked);
-        else if (identity.Role != NodeRole.Coordinator && known.View is not null && certificate.Role != NodeRole.Coordinator)
+        else if (!admitsUnknown && identity.Role != NodeRole.Coordinator && known.View is not null && certificate.Role != NodeRole.Coordinator)
             throw Refused("this node does not know the caller yet; it learns of new nodes with its next report", RegistryRefusal.UnknownNode);
         if (identity.Role == NodeRole.Coordinator && !known.Heard.Contains(certificate.Id) && !IsCurrent(certificate)) throw Refused("the certificate of this node has expired; join again with a new token: holdfast cluster join --again", RegistryRefusal.Revoked);
         return known.Nodes.GetValueOrDefault(certificate.Id)?.Role is { } role && role < certificate.Role ? role : certificate.Role;

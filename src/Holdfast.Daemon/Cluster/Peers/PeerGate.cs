@@ -38,7 +38,7 @@ internal sealed class PeerGate(PeerDirectory directory, bool isCoordinator, ILog
         if (access.Role is { } needed)
         {
             if (caller is null) throw new PeerRefusedException(401, "a certificate of the cluster is required");
-            var role = directory.Check(caller);
+            var role = directory.Check(caller, access.AdmitsUnknown);
             // Sets are for all nodes. Which of them this node has is decided where they are opened.
             if (role < needed && !IsOfSet(context) && !IsInherited(context, caller)) throw new PeerRefusedException(403, $"this requires the role {PeerCertificate.WordOf(needed)}; the node has the role {PeerCertificate.WordOf(role)}");
         }

@@ -16,7 +16,8 @@ namespace Holdfast.Daemon.Cluster.Peers;
 /// <param name="Role">The lowest role; null for machines that are in no cluster yet.</param>
 /// <param name="MaxBody">Bytes of a request; null for no limit.</param>
 /// <param name="IsOfCoordinators">Whether coordinators alone answer.</param>
-internal sealed record PeerAccess(NodeRole? Role, long? MaxBody, bool IsOfCoordinators = false);
+/// <param name="AdmitsUnknown">Whether a node may use it that has a certificate, but is not in the registry, as after a recovery.</param>
+internal sealed record PeerAccess(NodeRole? Role, long? MaxBody, bool IsOfCoordinators = false, bool AdmitsUnknown = false);
 
 /// <summary>What nodes ask of each other.</summary>
 internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, ISharedTrees trees, ICoordinator? coordinator, PeerConnections connections, MovedCoordinators moved) : IDisposable
@@ -41,7 +42,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         api.MapPost("/parts/take", Answer(TakePartAsync)).WithMetadata(new PeerAccess(NodeRole.Source, Small, true));
         api.MapPost("/parts/report", Answer(ReportPartAsync)).WithMetadata(new PeerAccess(NodeRole.Source, Small, true));
         api.MapPost("/renew", Answer(RenewAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small, true));
-        api.MapPost("/coordinator", Answer(ExchangeAddressesAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small));
+        api.MapPost("/coordinator", Answer(ExchangeAddressesAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small, AdmitsUnknown: true));
         api.MapPost("/reverse", Answer(ReverseAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small));
         var tree = api.MapGroup("/trees/{node}/{share}");
         tree.MapPost("/facts", Tree((context, lease) => WriteAsync(context, TreeServer.Facts(lease.Store)))).WithMetadata(new PeerAccess(NodeRole.Storage, Small));

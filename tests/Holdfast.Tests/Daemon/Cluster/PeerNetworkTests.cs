@@ -140,10 +140,13 @@ public sealed class PeerNetworkTests
     {
         var time = new TestTime(TimeProvider.System.GetUtcNow());
         await using var cluster = await TestCluster.StartAsync(Cancellation, time);
-        await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
+        var holder = await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
         var spot = await cluster.AddAsync("spot", NodeRole.Ephemeral, true, Cancellation);
         var report = new NodeReport { Node = spot.Identity.Id, Session = "s", Number = 1 };
         await cluster.MoveFirstAsync(Cancellation);
+        // It has joined after the self-backup.
+        cluster.Forget(spot.Identity.Id);
+        holder.Network.Update(cluster.View);
         await Assert.ThrowsAsync<PeerException>(async () => await spot.Network.ReportAsync(report, Cancellation));
         await spot.Network.Searching;
 
