@@ -160,7 +160,7 @@ internal sealed partial class TreeCopier
             _copy = copy with { Bytes = copy.Bytes + run.Tally.BytesDone, Files = copy.Files + run.Tally.Creates }
         );
         services.Changed();
-        return (true, run.State == RunState.Succeeded ? null : run.Message ?? "some files could not be copied");
+        return (true, run.State == RunState.Succeeded ? null : run.Message ?? SomeFiles);
     }
 
     private async Task<List<ScopeItem>> FindNewerAsync(

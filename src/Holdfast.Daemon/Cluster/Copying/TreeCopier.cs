@@ -54,6 +54,7 @@ internal sealed record CopyServices
 /// <summary>Keeps one copy current for as long as the registry assigns it to this node.</summary>
 internal sealed partial class TreeCopier(Assignment assignment, CopyServices services)
 {
+    private const string SomeFiles = "some files could not be copied";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     // Another copy is asked while the origin cannot be, which is tried again soon.
     private static readonly TimeSpan Detour = TimeSpan.FromSeconds(5);
@@ -69,11 +70,18 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     private bool _wasAway;
     private bool _namedOrigin;
 
+    // Missing files have a backoff of their own, so that they delay no others.
+    private long _retries;
+    private long _retried;
+    private bool _lacksOnlyFiles;
+
     private ReplicationRule? Rule => services.View()?.Rules.FirstOrDefault(rule => rule.Name == _assignment.Rule);
 
     private ClusterNode? Origin => services.View()?.Nodes.FirstOrDefault(one => one.Id == _tree.Node);
 
     private bool IsEphemeral => _assignment.IsEphemeral || Origin is { Role: NodeRole.Ephemeral };
+
+    private TimeSpan UntilRetry => _retries == 0 ? TimeSpan.Zero : Pause.After(_retries + 1) - services.Time.GetElapsedTime(_retried);
 
     // The readable copies of the tree in this node's other stores.
     private IEnumerable<HeldCopy> OwnOthers => services.Copies.All.Where(other =>
@@ -94,7 +102,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         {
             await PeriodicTask.RunAsync(services.Time, async () =>
             {
-                failures = await TryAsync(either.Token, cancellation) ? 0 : failures + 1;
+                _lacksOnlyFiles = false;
+                failures = await TryAsync(either.Token, cancellation) || _lacksOnlyFiles ? 0 : failures + 1;
                 // Changes are collected: each run has a price of its own.
                 return Pause.After(failures + 1);
             }, either.Token);
@@ -181,10 +190,10 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         if (ScopeOf(changes.Scope).Items is { Count: 0 })
         {
             if (isOrigin) _pace?.OriginAnswered();
-            if (!_deletions.IsDue) return null;
+            if (!_deletions.IsDue) return DescribeMissing(null);
             using var idle = await _turn.EnterAsync(0, waiting);
             services.Copies.Note(_copy = await _deletions.LookAsync(_copy!, cancellation));
-            return null;
+            return DescribeMissing(null);
         }
         if (_pace is not null)
             await _pace.WaitAsync(IsEphemeral, HasWorkingOther, () => Urgency() == CopySlots.Leaving || _isGone, waiting);
@@ -249,6 +258,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
         if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";
+        var untried = copy.Missing.Select(path => TreePath.FromBytes(path)).Except(scope.Items?.Select(item => item.Path) ?? []).Where(_ => !scope.IsAll).ToList();
+        if (untried.Count == 0) (_retries, _retried) = (run.State == RunState.Partial ? _retries + 1 : 0, services.Time.GetTimestamp());
         _copy = copy with
         {
             Session = changes.Position.Session,
@@ -258,7 +269,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
             Content = keepsMore ? copy.Content : CopyContent.Of(changes.Position.Session, changes.Position.Generation),
             Bytes = scope.IsAll ? await services.Runs.MeasureAsync(copy, cancellation) : copy.Bytes + run.Tally.BytesDone,
             Files = scope.IsAll ? run.Tally.Entries : copy.Files + run.Tally.Creates,
-            Missing = [.. run.Missed?.Select(path => path.Bytes.ToArray()) ?? []],
+            Missing = [.. untried.Union(run.Missed ?? []).Select(path => path.Bytes.ToArray())],
             Lost = [],
             IsUnreadable = copy.IsUnreadable && !scope.IsAll,
         };
@@ -268,17 +279,25 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         else services.Copies.Note(_copy);
         if (isFirst) services.Completed();
         services.Changed();
-        return run.State == RunState.Partial ? run.Message ?? "some files could not be copied" : null;
+        return DescribeMissing(run.State == RunState.Partial ? run.Message ?? SomeFiles : null);
 
         Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, Rule, source, token => open(copy, token), names, progress => services.Copies.Follow(copy, progress),
             (store, token) => services.Room.OfferAsync(copy, store, token), cancellation);
     }
 
+    // The problem of a copy that has all changes, except in its missing files; null if it has none.
+    private string? DescribeMissing(string? cause)
+    {
+        _lacksOnlyFiles = _copy!.Missing.Count > 0;
+        return cause ?? (_lacksOnlyFiles ? _lastProblem ?? SomeFiles : null);
+    }
+
     // Files that failed are tried again without waiting for a change.
     private TimeSpan PatienceFor(bool isOrigin)
     {
-        if (_copy is not { Position: not null, Missing.Count: 0, Lost.Count: 0 }) return TimeSpan.Zero;
-        return isOrigin ? Patience : Detour;
+        if (_copy is not { Position: not null, Lost.Count: 0 }) return TimeSpan.Zero;
+        var patience = isOrigin ? Patience : Detour;
+        return _copy.Missing.Count == 0 ? patience : TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, 0, patience.Ticks));
     }
 
     // What changed and what is missing; everything once an hour.
@@ -286,7 +305,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     {
         var isDue = _compared == 0 || services.Time.GetElapsedTime(_compared) > Rescan;
         if (isDue || _isGone || changed.Items is not { } items) return Scope.All;
-        var missing = _copy?.Missing.Select(path => new ScopeItem(TreePath.FromBytes(path), true)) ?? [];
+        var missing = _copy?.Missing.Where(_ => UntilRetry <= TimeSpan.Zero).Select(path => new ScopeItem(TreePath.FromBytes(path), true)) ?? [];
         var lost = _copy?.Lost.Select(path => new ScopeItem(path, false)) ?? [];
         return Scope.Of(items.Concat(missing).Concat(lost));
     }

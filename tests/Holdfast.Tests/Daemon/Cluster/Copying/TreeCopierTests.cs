@@ -79,6 +79,26 @@ public sealed class TreeCopierTests : CopyFixture
     }
 
     [Fact]
+    public async Task A_file_that_keeps_failing_delays_no_other()
+    {
+        Write("games", "damaged", minute: 1);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        network.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("one"));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copying = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, new Lines())).RunAsync(CancellationToken.None, end.Token);
+        var began = Time.GetTimestamp();
+        await AdvanceUntilAsync(() => Time.GetElapsedTime(began) > TimeSpan.FromMinutes(2), "the longest pause");
+
+        var asked = network.Asked;
+        await AdvanceUntilAsync(() => network.Asked >= asked + 20, "further questions");
+        await end.CancelAsync();
+        await copying;
+
+        Assert.True((await State.Runs.ListAsync(null, 1000, Cancellation)).Count < network.Asked / 4);
+        Assert.Equal("one", Assert.Single(Assert.Single(Copies.Report()).Missing).ToString());
+    }
+
+    [Fact]
     public async Task A_file_that_failed_because_its_node_vanished_stays_missing_without_a_finding_of_its_own()
     {
         Directory.CreateDirectory(In("games"));
@@ -429,6 +449,9 @@ public sealed class TreeCopierTests : CopyFixture
 
         public bool VanishesWhenRead { get; set; }
 
+        /// <summary>How often it was asked for changes.</summary>
+        public int Asked { get; private set; }
+
         /// <summary>Whether it answers only when something has changed.</summary>
         public bool Waits { get; init; } = true;
 
@@ -456,6 +479,7 @@ public sealed class TreeCopierTests : CopyFixture
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
+            Asked++;
             if (node == "holder" && Holder is { } held) return new TreeChanges(held.Position, Scope.All) { IsOfCopy = true };
             if (_hasVanished) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the node cannot be reached");
             if (after?.Generation == Generation && !Waits) return new TreeChanges(after, Scope.Of([]));
