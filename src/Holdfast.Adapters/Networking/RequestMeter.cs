@@ -11,9 +11,11 @@ public sealed class RequestMeter(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (long Hour, RequestCount Count)[]> _stores = new(StringComparer.Ordinal);
 
-    /// <summary>Counts requests that are sent now.</summary>
+    /// <summary>Counts requests that are sent now. Those to a copy, <c>STORE/NODE.ID/SHARE</c>, count for its store.</summary>
     public void Add(string store, RequestCount requests)
     {
+        ArgumentNullException.ThrowIfNull(store);
+        store = store.Split('/')[0];
         lock (_gate)
         {
             if (!_stores.TryGetValue(store, out var hours))

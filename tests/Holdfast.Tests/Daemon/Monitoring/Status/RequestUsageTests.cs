@@ -18,6 +18,17 @@ public sealed class RequestUsageTests
     };
 
     [Fact]
+    public void Requests_to_copies_of_other_nodes_count_for_their_store()
+    {
+        var meter = new RequestMeter(_time);
+
+        meter.Add("aws", new RequestCount(Puts: 1));
+        meter.Add("aws/spot.0123456789ab/games", new RequestCount(Puts: 2));
+
+        Assert.Equal(3, meter.Read("aws")!.Value.Requests.Puts);
+    }
+
+    [Fact]
     public void The_cost_of_a_month_follows_from_the_last_day_and_forgets_the_first_upload()
     {
         var meter = new RequestMeter(_time);
