@@ -1,3 +1,5 @@
+using Holdfast.TestKit;
+
 namespace Holdfast.Integration.Cluster;
 
 /// <summary>
@@ -137,24 +139,39 @@ public sealed class MergeBalanceTests : IDisposable
         );
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("lane", "slow")]
-    public async Task Games_of_a_replaced_database_are_fetched_from_the_versions_of_another_holder()
+    public async Task Games_of_a_replaced_database_are_fetched_from_the_versions_of_another_holder(bool wasAway)
     {
-        var hub = await StartHubAsync("target-full: 0%", "second");
+        var hub = await StartHubAsync(wasAway ? "target-full: 98%" : "target-full: 0%", "second");
         var storage = await StartStorageAsync(hub);
         var spot = _scene.Make("spot", Player);
         Play(spot, "a.db", "before", 40);
         await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
         await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+        await Eventually.PollAsync(
+            () => Task.FromResult(CopyOn(storage, "a.db") is not null && (!wasAway || hub.FindCopies("a.db") is [_])),
+            hasCopies => hasCopies,
+            _ => "all copies",
+            ClusterFixture.Patience
+        );
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+        if (wasAway)
+            await hub.Daemon!.KillAsync();
 
         foreach (var (name, count) in ((string, int)[])[("first", 400), ("second", 410), ("third", 420)])
         {
             Play(spot, "../next.db", name, count);
-            var content = await File.ReadAllBytesAsync(spot.At("next.db"), TestContext.Current.CancellationToken);
             File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
-            await hub.UntilAsync(_ => File.ReadAllBytes(CopyOn(storage, "a.db")!).SequenceEqual(content), name);
+            await UntilCopiedAsync(CopyOn(storage, "a.db")!, spot.At("games/a.db"));
+        }
+        if (wasAway)
+        {
+            await hub.StartAsync();
+            await UntilCopiedAsync(hub.FindCopies("a.db")[0], spot.At("games/a.db"));
+            await hub.UntilAsync(row => row.Nodes.All(node => node.State == "online"), "all reports");
         }
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
 
@@ -208,6 +225,14 @@ public sealed class MergeBalanceTests : IDisposable
         Assert.Contains("from the copy on storage", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
     }
 
+    private static async Task UntilCopiedAsync(string copy, string original) =>
+        await Eventually.PollAsync(
+            () => File.ReadAllBytesAsync(copy),
+            content => content.SequenceEqual(File.ReadAllBytes(original)),
+            _ => $"the update of {copy}",
+            ClusterFixture.Patience
+        );
+
     private static string? CopyOn(ClusterMachine storage, string name) =>
         Directory
             .GetDirectories(storage.At("second"), "*.*")
@@ -223,7 +248,8 @@ public sealed class MergeBalanceTests : IDisposable
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
             stores:
               second: { kind: local, path: "{data}/second", max-full: 99%, target-full: 98%, min-free: 1% }
-            """
+            """,
+            isInMemory: true
         );
         Directory.CreateDirectory(storage.At("second"));
         await ClusterFixture.JoinAsync(hub, storage, "storage");

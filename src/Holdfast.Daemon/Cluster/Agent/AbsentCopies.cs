@@ -83,13 +83,11 @@ internal sealed class AbsentCopies(
                 .ToList();
             // What vanished without a copy is lost, which the job that keeps copies reports.
             var isNewerElsewhere = isOnline || others.Exists(copy => here.TrueForAll(own => MayBeAhead(copy, own)));
-            if (
+            var isHere =
                 !isNewerElsewhere
                 || here.Exists(copy =>
                     IsComplete(copy) || (isOnline && copy.Missing == 0 && now - copy.Confirmed <= ClusterReader.Default)
-                )
-            )
-                continue;
+                );
             var isComing =
                 here.Count == 0
                 && tree.Next.Any(place => IsHere(place.Node, place.Store))
@@ -104,9 +102,10 @@ internal sealed class AbsentCopies(
                 new AbsentCopy(
                     CopyRuns.DirectoryOf(node?.Name ?? tree.OriginName, tree.Tree),
                     node?.Seen ?? default,
-                    isComing ? null : token => OpenAsync(tree.Tree, [.. holders.Distinct()], token)
+                    isHere || isComing ? null : token => OpenAsync(tree.Tree, [.. holders.Distinct()], token)
                 )
                 {
+                    IsHere = isHere,
                     Holders =
                     [
                         .. from id in others.Select(copy => copy.Node).Distinct()
@@ -157,7 +156,10 @@ internal sealed class AbsentCopies(
                     return null;
                 }
             }
-        );
+        )
+        {
+            IsOnline = time.GetUtcNow() - node.Seen <= ClusterReader.Silence,
+        };
 
     private async ValueTask<IStore> OpenAsync(TreeId tree, string[] nodes, CancellationToken cancellation)
     {

@@ -2,7 +2,7 @@ using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Daemon.Jobs.Merging;
 
-/// <summary>Data of another node of which no local store has a current copy.</summary>
+/// <summary>Data of another node of which local stores lack the current state, or may lack versions.</summary>
 /// <param name="Directory">The directory that its copy would have in a store.</param>
 /// <param name="Changed">The last time at which it may have changed, by the clock of this machine.</param>
 /// <param name="Open">Opens it wherever it is; null while its first copy is on its way here.</param>
@@ -12,6 +12,9 @@ internal sealed record AbsentCopy(
     Func<CancellationToken, ValueTask<IStore>>? Open
 )
 {
+    /// <summary>Whether a local store has its current state. Only versions are fetched then.</summary>
+    public bool IsHere { get; init; }
+
     /// <summary>The other nodes that have a copy of it.</summary>
     public IReadOnlyList<CopyHolder> Holders { get; init; } = [];
 }
@@ -23,12 +26,15 @@ internal sealed record CopyHolder(string Name, Func<CancellationToken, ValueTask
 {
     /// <summary>Whether the registry lists its copy. Otherwise it only may have one.</summary>
     public bool IsKnown { get; init; } = true;
+
+    /// <summary>Whether it reports to the coordinator.</summary>
+    public bool IsOnline { get; init; } = true;
 }
 
 /// <summary>What the other nodes of a cluster have for a job that merges databases.</summary>
 internal interface IAbsentCopies
 {
-    /// <summary>Finds the trees of a share that have no current copy in some stores of this machine.</summary>
+    /// <summary>Finds the trees of a share, with what some stores of this machine lack of them.</summary>
     /// <exception cref="Engine.Cluster.RegistryException">The registry does not answer.</exception>
     Task<IReadOnlyList<AbsentCopy>> FindAsync(
         string share,

@@ -73,14 +73,15 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     }
 
     /// <summary>Enters what became of a database.</summary>
-    public void Add(string place, MergeReport report, bool isCopy, bool isFetched = false)
+    public void Add(string place, MergeReport report, bool isCopy)
     {
         var (path, isMerged) = (report.Database!.Value, report.Problem is null || report.IsForeign);
         var known = Find(path);
         var hasRows = !report.IsOther && !report.IsForeign;
         // Nothing in a database proves that it has all games of the versions before it, so each is read.
         var since = !hasRows && known is { IsOther: true } ? known.Modified : report.Modified;
-        var mayHaveLost = !report.IsContinued && (hasRows || known is { IsOther: false });
+        var mayHaveLost =
+            !report.IsContinued && known?.Modified != report.Modified && (hasRows || known is { IsOther: false });
         MergedSpan[] spans =
         [
             .. (known?.Merged ?? []).Where(span => !isMerged || span.From < since || span.Until > report.Modified),
@@ -94,7 +95,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             IsOther = !hasRows,
             IsOpen = !isMerged || report.Refused > 0,
             IsExcluded = isMerged && report is { IsUnmerged: true, Refused: 0 },
-            UnreadAfter = known?.UnreadAfter ?? (isFetched && mayHaveLost ? known?.Modified ?? 0 : null),
+            UnreadAfter = known?.UnreadAfter ?? (isCopy && mayHaveLost ? known?.Modified ?? 0 : null),
             Duplicates = report.Duplicates,
             Rejected = report.Rejected - report.RejectedChanges,
         };
@@ -102,7 +103,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             Wait(path, isCopy, report.Waiting, report.Problem!);
     }
 
-    /// <summary>The times between which the versions of a fetched database have to be read; null for none.</summary>
+    /// <summary>The times between which the versions of a database on other holders have to be read; null for none.</summary>
     public MergedSpan? FindUnread(TreePath path) =>
         Find(path) is { UnreadAfter: { } after } known ? new MergedSpan(after, known.Modified) : null;
 

@@ -174,8 +174,10 @@ internal sealed class MergeRun(
         if (copies is var (share, _) && !_isPlan)
         {
             string[] present = [.. listed.Select(one => one.Name).Where(name => name != _job.From)];
-            await MergeAbsentAsync(share, present, cancellation);
+            var trees = await MergeAbsentAsync(share, present, cancellation);
             await MergeVersionsAsync(share, present, cancellation);
+            var files = listed.SelectMany(one => one.Files).Select(file => file.Path).Distinct();
+            await FetchMissedAsync(trees, files, cancellation);
         }
         return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
     }
@@ -269,7 +271,11 @@ internal sealed class MergeRun(
             await MergeAsync(RequestFor(to) with { Store = "" }, [], to.Facts.Name, null, cancellation);
     }
 
-    private async Task MergeAbsentAsync(string share, string[] present, CancellationToken cancellation)
+    private async Task<IReadOnlyList<AbsentCopy>> MergeAbsentAsync(
+        string share,
+        string[] present,
+        CancellationToken cancellation
+    )
     {
         IReadOnlyList<AbsentCopy> absent = [];
         try
@@ -281,7 +287,7 @@ internal sealed class MergeRun(
             _balance.KeepFetched();
             _balance.Wait(TreePath.From(share), isCopy: false, null, $"may have databases on other nodes: {e.Message}");
         }
-        foreach (var copy in absent)
+        foreach (var copy in absent.Where(copy => !copy.IsHere))
         {
             try
             {
@@ -299,6 +305,28 @@ internal sealed class MergeRun(
             {
                 _balance.Miss(copy, (e as StoreException)?.Cause ?? e.Message);
             }
+        }
+        return absent;
+    }
+
+    // A copy on this machine lacks the versions of the time in which it was not updated. A holder that is away is asked later.
+    private async Task FetchMissedAsync(
+        IReadOnlyList<AbsentCopy> trees,
+        IEnumerable<TreePath> files,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var path in files.Where(path => _balance.FindUnread(path) is not null))
+        {
+            if (trees.FirstOrDefault(one => one.IsHere && path.IsBelow(TreePath.From(one.Directory))) is not { } tree)
+                continue;
+            var online = tree with { Holders = [.. tree.Holders.Where(holder => holder.IsOnline)] };
+            if (online.Holders.Count > 0 || tree.Holders.Count == 0)
+                await FetchVersionsAsync(
+                    online,
+                    path.Rebase(TreePath.From(tree.Directory), TreePath.Root),
+                    cancellation
+                );
         }
     }
 
@@ -326,7 +354,7 @@ internal sealed class MergeRun(
                 var report = await scratch.FillAsync(content, cancellation)
                     ? await MergeAsync(scratch, fetched, null, cancellation)
                     : NoDatabase(fetched);
-                _balance.Add(copy.Directory, report, isCopy: true, isFetched: true);
+                _balance.Add(copy.Directory, report, isCopy: true);
             }
             catch (IOException e)
                 when (e is not (MergeFailedException or StoreException { Fault: StoreFault.Unavailable }))
@@ -382,7 +410,7 @@ internal sealed class MergeRun(
             _balance.Wait(path, isCopy: true, null, problem, " versions");
         else
             // A holder that is behind may yet get a later one.
-            _balance.ReadUntil(path, reached < unread.Until ? reached : null);
+            _balance.ReadUntil(path, reached < unread.Until && !copy.IsHere ? reached : null);
 
         async Task<bool?> BecomeAsync(ScratchCopy scratch, IStore states, Entry state)
         {
