@@ -258,7 +258,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
         if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";
-        var untried = copy.Missing.Select(path => TreePath.FromBytes(path)).Except(scope.Items?.Select(item => item.Path) ?? []).Where(_ => !scope.IsAll).ToList();
+        var tried = scope.Items?.Where(item => item.Deep).Select(item => item.Path).ToHashSet();
+        var untried = copy.Missing.Select(path => TreePath.FromBytes(path)).Where(path => tried is not null && !path.AndAbove().Any(tried.Contains)).ToList();
         if (untried.Count == 0) (_retries, _retried) = (run.State == RunState.Partial ? _retries + 1 : 0, services.Time.GetTimestamp());
         _copy = copy with
         {
