@@ -145,7 +145,9 @@ public sealed class MergeBalanceTests : IDisposable
     [Trait("lane", "slow")]
     public async Task Games_of_a_replaced_database_are_fetched_from_the_versions_of_another_holder(bool wasAway)
     {
-        var hub = await StartHubAsync(wasAway ? "target-full: 98%" : "target-full: 0%", "second");
+        var hub = wasAway
+            ? await StartHubAsync("target-full: 98%", "[copies, second]", copies: 2)
+            : await StartHubAsync("target-full: 0%", "second");
         var storage = await StartStorageAsync(hub);
         var spot = _scene.Make("spot", Player);
         Play(spot, "a.db", "before", 40);
@@ -286,7 +288,7 @@ public sealed class MergeBalanceTests : IDisposable
         );
     }
 
-    private async Task<ClusterMachine> StartHubAsync(string limit, string holder)
+    private async Task<ClusterMachine> StartHubAsync(string limit, string holder, int copies = 1)
     {
         var hub = _scene.Make(
             "hub",
@@ -296,7 +298,7 @@ public sealed class MergeBalanceTests : IDisposable
               copies: { kind: local, path: "{data}/copies", max-full: 99%, {{limit}}, min-free: 1% }
               sealed: { kind: local, path: "{data}/sealed", max-full: 99%, {{limit}}, min-free: 1%, encrypt: { key: "file:{data}/key", names: true } }
             jobs:
-              keep: { kind: replicate, shares: games, to: {{holder}}, copies: 1 }
+              keep: { kind: replicate, shares: games, to: {{holder}}, copies: {{copies}} }
               merge: { kind: consolidate, from: games, to: copies, key: games.game_id, into: "{board}.db", every: 365d }
             """
         );
