@@ -123,6 +123,9 @@ internal sealed class Game(TableRows[] tables, int index, SqlValue key)
     /// <summary>Why it cannot be written; null if nothing is known.</summary>
     public string? Obstacle { get; set; }
 
+    /// <summary>Shared rows that it refers to and the merged database lacks; null for none.</summary>
+    public List<AbsentRow>? Needed { get; set; }
+
     /// <summary>The keys of other games whose numbers it has.</summary>
     public List<SqlValue>? Referenced { get; set; }
 

@@ -304,6 +304,7 @@ internal sealed class MergedDatabase
         var writer = new GameWriter(_connection, _map);
         if (!_isPlan && added.Count > 0)
         {
+            SharedRows.RestoreFor(added);
             writer.Insert(added);
             _arena.Clear();
             _ledger.Add(added, _source.Origin, _arena);
@@ -565,6 +566,8 @@ internal sealed class MergedDatabase
         {
             KeepOverwritten(game, merge, succession != Succession.Replacement);
             KeepContradicting(game, merge, merge.Conflicts);
+            if (merge.Changes.Count > 0)
+                SharedRows.RestoreFor([game]);
             writer.Apply(game, merge);
         }
         var size = isCorrection && game.Size.CompareRows(entry.Size) < 0 ? entry.Size : game.Size;

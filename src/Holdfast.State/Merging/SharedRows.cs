@@ -4,6 +4,11 @@ using static Holdfast.State.Merging.TableShape;
 
 namespace Holdfast.State.Merging;
 
+/// <summary>A shared row of a source that the merged database does not have.</summary>
+/// <param name="Obstacle">Why rows that refer to it cannot be merged.</param>
+/// <param name="Restore">Inserts it again, if the application has deleted it.</param>
+internal sealed record AbsentRow(string? Obstacle, Action? Restore);
+
 /// <summary>
 /// Merges the tables that games refer to, such as models. A row is the same in two databases if it has the same unique
 /// key, or, without one, the same values.
@@ -18,7 +23,7 @@ internal sealed class SharedRows(
 {
     private readonly Dictionary<(int Table, long Number), long> _numbers = [];
     private readonly Dictionary<ulong, int> _occurrences = [];
-    private readonly Dictionary<(int Table, string Columns), Dictionary<string, string>> _unusable = [];
+    private readonly Dictionary<(int Table, string Columns), Dictionary<string, AbsentRow>> _absent = [];
     private readonly Arena _arena = new();
     private readonly System.Text.Encoding? _encoding = GameReader.EncodingOf(connection);
     private readonly GameWriter _writer = new(connection, map);
@@ -52,14 +57,28 @@ internal sealed class SharedRows(
     /// <summary>Replaces the numbers of shared rows in a game by those that they have in the merged database.</summary>
     public void Map(Game game)
     {
+        game.Needed = null;
         for (var table = 0; source.Shared.Count > 0 && table < map.Source.Members; table++)
         {
             for (var row = 0; row < game.Count(table); row++)
             {
-                game.Obstacle ??= FindUnusable(table, game.Row(table, row));
+                foreach (var absent in FindAbsent(table, game.Row(table, row)))
+                {
+                    game.Obstacle ??= absent.Obstacle;
+                    (game.Needed ??= []).Add(absent);
+                }
                 Map(table, game.Row(table, row));
             }
         }
+    }
+
+    /// <summary>Brings back the deleted rows that games refer to, in the transaction that writes these games.</summary>
+    public static void RestoreFor(IEnumerable<Game> games) => Restore(games.SelectMany(game => game.Needed ?? []));
+
+    private static void Restore(IEnumerable<AbsentRow> rows)
+    {
+        foreach (var row in rows.Distinct())
+            row.Restore?.Invoke();
     }
 
     private static string TextOf(TableShape table, IReadOnlyList<string> columns, ReadOnlySpan<SqlValue> row)
@@ -68,17 +87,19 @@ internal sealed class SharedRows(
         return string.Join(", ", columns.Select(column => cells[table.IndexOf(column)]));
     }
 
-    private string? FindUnusable(int table, ReadOnlySpan<SqlValue> row)
+    // The absent rows that a row of the source refers to.
+    private AbsentRow[] FindAbsent(int table, ReadOnlySpan<SqlValue> row)
     {
-        if (_unusable.Count == 0)
-            return null;
+        AbsentRow[] found = [];
+        if (_absent.Count == 0)
+            return found;
         foreach (var link in map.Source.Tables[table].References)
             if (
-                _unusable.TryGetValue((map.Source.IndexOf(link.Table), Quote(link.Referenced)), out var rows)
-                && rows.TryGetValue(TextOf(map.Source.Tables[table].Shape, link.Columns, row), out var reason)
+                _absent.TryGetValue((map.Source.IndexOf(link.Table), Quote(link.Referenced)), out var rows)
+                && rows.TryGetValue(TextOf(map.Source.Tables[table].Shape, link.Columns, row), out var absent)
             )
-                return reason;
-        return null;
+                found = [.. found, absent];
+        return found;
     }
 
     private void Map(int table, Span<SqlValue> row)
@@ -103,15 +124,20 @@ internal sealed class SharedRows(
         );
         if (!isAccounted)
             CountUnmerged(table, $"{name}: {reason}");
+        NoteAbsent(table, row, new AbsentRow($"it refers to {name} in {shape.Name}: {reason}", null));
+    }
+
+    private void NoteAbsent(int table, SqlValue[] row, AbsentRow absent)
+    {
+        var shape = map.Source.Tables[table].Shape;
         foreach (var link in map.Source.Links.Where(link => link.Table == shape.Name))
         {
             ref var rows = ref CollectionsMarshal.GetValueRefOrAddDefault(
-                _unusable,
+                _absent,
                 (table, Quote(link.Referenced)),
                 out _
             );
-            (rows ??= new(StringComparer.Ordinal))[TextOf(shape, link.Referenced, row)] =
-                $"it refers to {name} in {shape.Name}: {reason}";
+            (rows ??= new(StringComparer.Ordinal))[TextOf(shape, link.Referenced, row)] = absent;
         }
     }
 
@@ -131,7 +157,8 @@ internal sealed class SharedRows(
         var obstacle =
             invalid >= 0
                 ? GameReader.Describe(member, invalid, row[invalid])
-                : FindUnusable(table, original) ?? map.FindObstacle(table, row);
+                : FindAbsent(table, original).Select(absent => absent.Obstacle).FirstOrDefault(one => one is not null)
+                    ?? map.FindObstacle(table, row);
         if (obstacle is not null)
         {
             Refuse(table, original, obstacle);
@@ -173,9 +200,9 @@ internal sealed class SharedRows(
         }
         var number = ours is not null && member.OwnNumber >= 0 ? ours[member.OwnNumber].Number : known?.Number ?? 0;
         if (ours is null && known is not null)
-            Refuse(table, original, "it was deleted or renamed in the merged database", isAccounted: true);
+            NoteDeleted(table, original, row, number, where);
         else if (ours is null)
-            number = Insert(table, row);
+            number = Insert(table, original, row);
         else if (hasKey && !Update(table, original, row, ours, known, where))
             return number;
         var fingerprint = columns
@@ -199,6 +226,23 @@ internal sealed class SharedRows(
                     .Bind(4, MemoryMarshal.AsBytes(fingerprint.AsSpan()))
                     .Run();
         return number;
+    }
+
+    // It stays deleted until a game needs it. It keeps its number, which merged games may still have.
+    private void NoteDeleted(int table, SqlValue[] original, SqlValue[] row, long number, (int, SqlValue)[] where)
+    {
+        var own = map.Source.Tables[table].OwnNumber;
+        (int, SqlValue)[] numbered = own < 0 ? [] : [(own, SqlValue.Of(number))];
+        if (own >= 0 && Read(table, numbered) is not null)
+            Refuse(table, original, "another row has its number in the merged database", isAccounted: true);
+        else
+            NoteAbsent(table, original, new AbsentRow(null, InsertAgain));
+
+        void InsertAgain()
+        {
+            if (!isPlan && Read(table, [.. where, .. numbered]) is null)
+                Write(table, original, row, number);
+        }
     }
 
     private bool IsReferenced(int table, long number) =>
@@ -280,21 +324,25 @@ internal sealed class SharedRows(
         return statement;
     }
 
-    private long Insert(int table, SqlValue[] row)
+    private long Insert(int table, SqlValue[] original, SqlValue[] row)
     {
         var own = map.Source.Tables[table].OwnNumber;
         // The first source keeps its numbers, which its application may know by heart.
         var number = own < 0 ? 0 : _writer.NextNumber(map.Tables[table], row[own].Number);
         if (isPlan)
-        {
             CountUnmerged(table, "they are new");
-            return number;
-        }
-        var columns = map.Inserted(table);
+        else
+            Write(table, original, row, number);
+        return number;
+    }
+
+    private void Write(int table, SqlValue[] original, SqlValue[] row, long number)
+    {
+        Restore(FindAbsent(table, original));
+        var (columns, own) = (map.Inserted(table), map.Source.Tables[table].OwnNumber);
         var insert = new BulkInsert(connection, map.InsertInto(table, mayRollBack: false), columns.Length, 1);
         foreach (var column in columns)
             insert.Add(column == own ? SqlValue.Of(number) : row[column]);
-        return number;
     }
 
     // The database that a row came from can change it. Others can only fill in what is empty.
@@ -344,6 +392,8 @@ internal sealed class SharedRows(
                 ours[column],
                 row[column].IsNull ? Displacement.Deleted : Displacement.Corrected
             );
+        if (member.Shape.References.SelectMany(link => link.Columns).Select(member.Shape.IndexOf).Any(updated.Contains))
+            Restore(FindAbsent(table, original));
         if (isPlan)
             CountUnmerged(table, "they have changed");
         else

@@ -320,6 +320,42 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(["1"], Query("SELECT weights FROM games JOIN models ON id = model WHERE game_id = 'c'"));
     }
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("INSERT INTO games VALUES ('c', 1, NULL)", "c old")]
+    [InlineData("INSERT INTO games VALUES ('c', 2, NULL)", "c new old")]
+    [InlineData("INSERT INTO models VALUES (3, 'next', 2); INSERT INTO games VALUES ('c', 3, NULL)", "c next new")]
+    public void A_deleted_model_comes_back_only_with_a_game_that_needs_it(string change, string expected)
+    {
+        Source(
+            "a.db",
+            """
+            CREATE TABLE models (id INTEGER PRIMARY KEY, name TEXT UNIQUE, parent REFERENCES models);
+            CREATE TABLE games (game_id TEXT PRIMARY KEY, model REFERENCES models, note);
+            INSERT INTO models VALUES (1, 'old', NULL), (2, 'new', 1);
+            INSERT INTO games VALUES ('a', 1, NULL), ('b', 2, NULL);
+            """
+        );
+        _lab.Merge();
+        Merged("DELETE FROM games; DELETE FROM models");
+        Source("a.db", $"UPDATE games SET note = 'x' WHERE game_id = 'b'; {change}");
+
+        _lab.Merge();
+
+        Assert.Empty(_lab.Rejected);
+        Assert.Empty(Query("PRAGMA foreign_key_check"));
+        Assert.Equal(
+            expected,
+            string.Concat(
+                Query(
+                    "SELECT game_id || ' ' || own.name || coalesce(' ' || earlier.name, '') FROM games "
+                        + "JOIN models own ON own.id = model LEFT JOIN models earlier ON earlier.id = own.parent"
+                )
+            )
+        );
+        Assert.Equal(expected.Length == 0, Query("SELECT name FROM models").Count == 0);
+    }
+
     [Fact]
     public void Rows_that_belong_to_no_game_are_named_unless_the_tables_are_listed()
     {
