@@ -147,14 +147,18 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     /// <summary>Whether a copy is on a server.</summary>
     public bool IsOnServer(string store) => config.FindStore(store) is { IsRemote: true };
 
-    /// <summary>Stores the files of a copy whole that are stored as deltas, so that any program can read them.</summary>
+    /// <summary>Stores resting files of a copy whole that are stored as deltas, so that any program can read them.</summary>
     /// <exception cref="StoreException">Its store is not there, or in use.</exception>
-    public async Task RewriteDeltasAsync(HeldCopy copy, CancellationToken cancellation)
+    public async Task RewriteDeltasAsync(HeldCopy copy, RestingFiles resting, bool isOriginGone, CancellationToken cancellation)
     {
         await using var store = await OpenAsync(copy, writable: true, cancellation);
-        if (store.GetCapability<IIncrementalStore>() is not { } deltas || (await deltas.ListChangedAsync(cancellation)).Count == 0) return;
-        await using var held = await StoreLocking.LockAsync(store, cancellation);
-        foreach (var file in await deltas.ListChangedAsync(cancellation)) await deltas.RewriteAsync(file.Entry, null, cancellation);
+        var deltas = store.GetCapability<IIncrementalStore>();
+        var changed = deltas is null ? [] : await deltas.ListChangedAsync(cancellation);
+        await resting.LookAsync([.. changed.Select(file => file.Entry)], isOriginGone, async due =>
+        {
+            await using var held = await StoreLocking.LockAsync(store, cancellation);
+            foreach (var file in due) await deltas!.RewriteAsync(file, null, cancellation);
+        });
     }
 
     /// <summary>Copies what changed.</summary>

@@ -15,10 +15,9 @@ internal sealed class ServerPace(TimeProvider time)
     private long _inARow;
     private long _replaced;
     private long _heard = time.GetTimestamp();
-    private bool _mayHaveDeltas = true;
 
-    /// <summary>Whether the origin has been gone for long enough to store the files whole.</summary>
-    public bool IsRewriteDue => _mayHaveDeltas && time.GetElapsedTime(_heard) >= Rest;
+    /// <summary>Whether the origin has not answered for a long time.</summary>
+    public bool IsOriginGone => time.GetElapsedTime(_heard) >= Rest;
 
     /// <summary>Waits until the next update is due.</summary>
     /// <param name="isEphemeral">Whether the origin may vanish at any time.</param>
@@ -51,12 +50,10 @@ internal sealed class ServerPace(TimeProvider time)
         if (!hasReplaced)
             return;
         _inARow = time.GetElapsedTime(_replaced) < Rest ? _inARow + 1 : 1;
-        (_replaced, _mayHaveDeltas) = (time.GetTimestamp(), true);
+        _replaced = time.GetTimestamp();
     }
 
     public void OriginAnswered() => _heard = time.GetTimestamp();
-
-    public void Rewritten() => _mayHaveDeltas = false;
 
     // The fewer losses it takes to lose a change, the sooner it is sent. A copy that is five minutes behind is reported.
     private static TimeSpan Longest(bool isEphemeral, bool hasOthers) =>

@@ -65,6 +65,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     private volatile Assignment _assignment = assignment;
     private HeldCopy? _copy = services.Copies.Find(assignment.Tree, assignment.Store);
     private readonly ServerPace? _pace = services.Runs.IsOnServer(assignment.Store) ? new ServerPace(services.Time) : null;
+    private readonly RestingFiles _resting = new(services.Time);
     private long _compared;
     private string? _lastProblem;
     private bool _wasAway;
@@ -151,7 +152,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         }
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
 
-        try { await RewriteIfGoneAsync(waiting); }
+        try { await RewriteRestingAsync(waiting); }
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a share; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
         if (problem is null && _lastProblem is not null) services.Log.Info("cluster", "copying a share again", ("share", _tree.Share), ("node", NameOf(_tree.Node)));
@@ -166,14 +167,12 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         && (_assignment.From.Any(node => node != _tree.Node)
             || OwnOthers.Any(other => other.Missing.Count == 0 && other.Generation >= _copy?.Generation));
 
-    // People turn to a copy when its origin is gone, perhaps with other programs than Holdfast.
-    private async Task RewriteIfGoneAsync(CancellationToken cancellation)
+    private async Task RewriteRestingAsync(CancellationToken cancellation)
     {
-        if (_pace is not { IsRewriteDue: true } || _copy is not { Position: not null, Drop: null, IsUnreadable: false } copy) return;
+        if (_pace is null || !_resting.IsLookDue(_pace.IsOriginGone) || _copy is not { Position: not null, Drop: null, IsUnreadable: false } copy) return;
         using var slot = await services.FirstSlots.EnterAsync(Urgency(), cancellation);
         using var turn = await _turn.EnterAsync(0, cancellation);
-        await services.Runs.RewriteDeltasAsync(copy, cancellation);
-        _pace.Rewritten();
+        await services.Runs.RewriteDeltasAsync(copy, _resting, _pace.IsOriginGone, cancellation);
     }
 
     // Whatever else goes wrong with one tree is tried again: it must not end the copying of all others.
@@ -256,6 +255,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         // This throws if the node has vanished meanwhile. The update was then interrupted, and the copy is as complete as before.
         if (run.State == RunState.Partial && !isFirst) await services.Network.ChangesAsync(node, _tree, Position, TimeSpan.Zero, waiting);
         _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
+        if (run.Tally.Replaces > 0) _resting.Replaced();
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
         if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";
         var tried = scope.Items?.Where(item => item.Deep).Select(item => item.Path).ToHashSet();

@@ -37,6 +37,19 @@ public sealed class NestedDeltasTests : CopyFixture
     }
 
     [Fact]
+    public async Task The_object_of_a_file_that_rests_gets_its_newest_content()
+    {
+        var (runs, copy) = await CopyTwiceAsync();
+        var resting = new RestingFiles(Time);
+
+        await runs.RewriteDeltasAsync(copy, resting, isOriginGone: false, Cancellation);
+        Assert.NotEqual(_content, _bucket.Server.Contents[$"lab/{Node}/games/a.db"]);
+        await runs.RewriteDeltasAsync(copy, resting, isOriginGone: false, Cancellation);
+
+        Assert.Equal(_content, _bucket.Server.Contents[$"lab/{Node}/games/a.db"]);
+    }
+
+    [Fact]
     public async Task A_job_that_reads_the_bucket_copies_the_newest_content()
     {
         await CopyTwiceAsync();
@@ -121,7 +134,7 @@ public sealed class NestedDeltasTests : CopyFixture
         return NestedDeltas.AddTo(await stores.OpenAsync("cold", null, false, Cancellation), config, stores);
     }
 
-    private async Task CopyTwiceAsync()
+    private async Task<(CopyRuns, HeldCopy)> CopyTwiceAsync()
     {
         var (config, ids) = (ConfigOf("lab"), new RunIds(Time));
         var runs = new CopyRuns(
@@ -168,5 +181,6 @@ public sealed class NestedDeltasTests : CopyFixture
             Assert.True(run.State == RunState.Succeeded, run.Message);
         }
         Assert.Equal(sizes[0], _bucket.Server.Contents[$"lab/{Node}/games/a.db"].Length);
+        return (runs, copy);
     }
 }

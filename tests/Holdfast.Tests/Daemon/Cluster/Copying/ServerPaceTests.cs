@@ -34,17 +34,15 @@ public sealed class ServerPaceTests
     }
 
     [Fact]
-    public void Deltas_are_rewritten_once_when_the_origin_is_gone()
+    public void An_origin_is_gone_after_ten_minutes_without_an_answer()
     {
         var pace = new ServerPace(_time);
         _time.Advance(TimeSpan.FromHours(1));
         pace.OriginAnswered();
-        Assert.False(pace.IsRewriteDue);
+        Assert.False(pace.IsOriginGone);
 
         _time.Advance(TimeSpan.FromMinutes(10));
-        Assert.True(pace.IsRewriteDue);
-        pace.Rewritten();
-        Assert.False(pace.IsRewriteDue);
+        Assert.True(pace.IsOriginGone);
     }
 
     private static bool IsDue(ServerPace pace, bool isEphemeral, bool hasOthers, bool isUrgent = false) =>
