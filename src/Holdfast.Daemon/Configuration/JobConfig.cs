@@ -119,7 +119,7 @@ public sealed record JobConfig
     /// <summary>How old the whole files on servers may get while changes to them are stored; null to send each change as a whole file.</summary>
     public TimeSpan? WholeEvery { get; init; }
 
-    /// <summary>The smallest file whose changes are sent as deltas; null for the default.</summary>
+    /// <summary>The smallest file whose changes are sent or stored as deltas; null for the default.</summary>
     internal long? MinDeltaSize { get; init; }
 
     /// <summary>How long a failure that may pass is no warning; null if it is an error at once.</summary>

@@ -295,9 +295,6 @@ public interface IVersionStore
 /// <summary>A store that can keep versions of a file as the differences between them.</summary>
 public interface IVersionReducingStore
 {
-    /// <summary>Smaller files are always stored whole.</summary>
-    long MinReducedSize { get; }
-
     /// <summary>Stores versions of a file as differences, if that saves space. Their paths stay valid. Needs the store's lock.</summary>
     /// <param name="trashPaths">Paths of the versions in the trash, the oldest first. Those that are already stored as differences can be left out.</param>
     /// <param name="cancellation">Cancels the call.</param>

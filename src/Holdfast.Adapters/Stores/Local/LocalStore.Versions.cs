@@ -43,9 +43,6 @@ public sealed partial class LocalStore
         ValueTask.FromResult(Do(TreePath.Root, () => _chains.Measure(cancellation).Values.Sum(run => run.Bytes), cancellation));
 
     /// <inheritdoc/>
-    public long MinReducedSize => VersionChains.MinSize;
-
-    /// <inheritdoc/>
     public ValueTask<long> ReduceAsync(IReadOnlyList<TreePath> trashPaths, CancellationToken cancellation) =>
         Change(TreePath.Root, () => _chains.Reduce(trashPaths, cancellation), cancellation);
 

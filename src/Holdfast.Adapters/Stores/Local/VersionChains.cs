@@ -13,7 +13,7 @@ namespace Holdfast.Adapters.Stores.Local;
 internal sealed class VersionChains(LocalTree tree)
 {
     /// <summary>Smaller files remain whole.</summary>
-    public const long MinSize = 1 << 20;
+    private const long MinSize = 128 << 10;
 
     // Names in most file systems have at most 255 bytes.
     private const int MaxRun = 200;

@@ -9,6 +9,8 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <summary>Stores earlier versions of large files as the changes between them, after a run has replaced or removed such files.</summary>
 internal sealed class VersionReduction(IStateDb state, TimeProvider time)
 {
+    private const long DefaultMinSize = 1 << 20;
+
     /// <summary>Reduces what the versions of files take that a run has replaced or removed.</summary>
     /// <returns>Bytes that were freed.</returns>
     public async Task<long> AfterAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
@@ -16,7 +18,7 @@ internal sealed class VersionReduction(IStateDb state, TimeProvider time)
         if (!job.CopiesFiles || run.Tally is { Replaces: 0, Removes: 0 } || store.GetCapability<IVersionReducingStore>() is not { } reducing) return 0;
         var paths = new List<TreePath>();
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
-            if (outcome is { TrashPath: not null, Operation: { Kind: OperationKind.Replace or OperationKind.Remove, Destination: { IsFile: true } was } } && was.Size >= reducing.MinReducedSize) paths.Add(outcome.Operation.Path);
+            if (outcome is { TrashPath: not null, Operation: { Kind: OperationKind.Replace or OperationKind.Remove, Destination: { IsFile: true } was } } && was.Size >= (job.MinDeltaSize ?? DefaultMinSize)) paths.Add(outcome.Operation.Path);
         if (paths.Count == 0) return 0;
         await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         // Another run has begun. The versions are reduced after the next change.

@@ -33,9 +33,20 @@ public sealed class VersionRoomTests : CopyFixture
         Assert.Equal("g2", Start(In($"copies/{games.Directory}/file")));
     }
 
-    private async Task ChangeAsync(HeldCopy copy, string content)
+    [Fact]
+    public async Task Versions_of_a_small_database_take_little_more_than_one_of_them()
     {
-        await File.WriteAllTextAsync(In($"{copy.Share}/file"), content.PadRight(Size), Cancellation);
+        const int size = 200_000;
+        var games = await CopyAsync("games");
+        for (var i = 0; i < 10; i++) await ChangeAsync(games, $"g{i}", size);
+
+        Assert.Equal(9, await State.Versions.OfStoreAsync((await State.Stores.ListAsync(Cancellation)).Single(store => store.Name == CopyRuns.NameOf(games)).Uuid, Cancellation).CountAsync(Cancellation));
+        Assert.InRange(await Runs.MeasureAsync(games, Cancellation), 2 * size, 3 * size);
+    }
+
+    private async Task ChangeAsync(HeldCopy copy, string content, int size = Size)
+    {
+        await File.WriteAllTextAsync(In($"{copy.Share}/file"), content.PadRight(size), Cancellation);
         Time.Advance(TimeSpan.FromMinutes(1));
         File.SetLastWriteTimeUtc(In($"{copy.Share}/file"), Time.GetUtcNow().UtcDateTime);
         await UpdateAsync(copy);
