@@ -49,7 +49,7 @@ internal static class ClusterForgetHandler
         if (nodes.Values.FirstOrDefault(node => node.Name == name || node.Id == name) is { } known) return known.Id;
         // Nodes that were revoked, or that joined another registry, are known by their data alone.
         var others = (await registry.TreesAsync(call.Services.Time.GetUtcNow(), cancellation)).Select(tree => tree.Tree.Node).Where(id => !nodes.ContainsKey(id)).Distinct(StringComparer.Ordinal).ToArray();
-        var start = name.Split('.')[^1];
+        var start = CopyRuns.ParseNodeDirectory(name).Id;
         return others.Where(id => start.Length >= ClusterNode.ShortIdLength && id.StartsWith(start, StringComparison.Ordinal)).ToArray() is [var found] ? found
             : throw new UsageException($"there is no node '{name}'; nodes: {string.Join(", ", nodes.Values.Select(node => node.Name).Concat(others.Select(id => ClusterReader.NameOf(id, nodes))).Order(StringComparer.Ordinal))}");
     }

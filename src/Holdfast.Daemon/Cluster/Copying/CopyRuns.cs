@@ -36,9 +36,12 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     /// <summary>The directory with the copies of a node, <c>NAME.ID</c>. Merging and restoring expect it at the top of a store.</summary>
     public static string NodeDirectoryOf(string? name, string id) => $"{(name is null ? "" : $"{name.Replace('/', '_')}.")}{ClusterNode.ShortId(id)}";
 
+    /// <summary>Takes <c>NAME.ID</c> apart. The name is null if there is only an id.</summary>
+    public static (string? Name, string Id) ParseNodeDirectory(string directory) =>
+        directory.LastIndexOf('.') is >= 0 and var dot ? (directory[..dot], directory[(dot + 1)..]) : (null, directory);
+
     /// <summary>The name of the node in the directory of a copy; null if it has none.</summary>
-    public static string? NodeNameOf(HeldCopy copy) =>
-        copy.Directory.LastIndexOf($".{ClusterNode.ShortId(copy.Node)}/", StringComparison.Ordinal) is > 0 and var end ? copy.Directory[..end] : null;
+    public static string? NodeNameOf(HeldCopy copy) => ParseNodeDirectory(Path.GetDirectoryName(copy.Directory)!).Name;
 
     /// <summary>Name under which runs know a copy, which is a store of its own.</summary>
     public static string NameOf(HeldCopy copy) => copy.Place.Name;

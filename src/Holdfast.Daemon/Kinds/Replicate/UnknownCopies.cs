@@ -53,7 +53,7 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
     }
 
     private static bool IsOf(string directory, string node) =>
-        directory.EndsWith(ClusterNode.ShortId(node), StringComparison.Ordinal);
+        CopyRuns.ParseNodeDirectory(directory).Id == ClusterNode.ShortId(node);
 
     private static Finding Describe(string store, string directory) =>
         new(
@@ -81,9 +81,7 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
         string[] known =
         [
             .. cluster.Nodes.Select(node => node.Id),
-            .. cluster
-                .Trees.Select(tree => tree.Node.Split('.')[^1])
-                .Where(node => node.Length == ClusterNode.ShortIdLength),
+            .. cluster.Trees.Select(tree => CopyRuns.ParseNodeDirectory(tree.Node).Id),
             .. CopyRuns.ReadCopies(config).Select(copy => copy.Node),
         ];
         return directories.FindAll(copy => !known.Any(node => IsOf(copy.Node, node)));
