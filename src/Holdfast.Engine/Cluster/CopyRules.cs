@@ -226,6 +226,7 @@ public static class CopyRules
         var end = KeepsFiles(tree) ? "its node no longer shares it" : "its node is gone";
         if (copies.FirstOrDefault(IsUnreadable) is { Holder: { } holder })
             return holder.Store.IsPresent ? $"the copy in {holder} is gone, incomplete or cannot be read"
+                : holder.Store is { Machine: not null, Total: null } ? $"{holder} does not answer, or lacks its copies; on that node, run: holdfast stores test {holder.Store.Name}"
                 : $"{holder} is not connected; if its disk was replaced, run on that node: holdfast stores forget {holder.Store.Name}";
         if (ExplainAbsence(copies) is { } absence) return absence;
         if (copies.FirstOrDefault(copy => copy.Missing > 0) is { } lacking) return $"{HumanFormat.Of(lacking.Missing, "file")} could not be copied to {lacking.Holder?.ToString() ?? lacking.Store}";

@@ -50,7 +50,7 @@ internal static class ArchiveSource
         var found = await shelf.ListAsync(machine, time.GetUtcNow(), cancellation);
         if (found.Count == 0) throw new JobException($"no self-backup archive found in {opened.Facts.Location} ({ArchiveName.Folder}/){earlier}");
         var machines = found.Select(one => one.Name.Machine).Distinct(StringComparer.Ordinal).ToArray();
-        if (machines.Length > 1) throw new JobException($"archives of several machines found; choose one with --machine {string.Join(" | ", machines)}");
+        if (machines.Length > 1) throw new JobException($"archives of several machines found; choose one with --machine {string.Join(" | ", machines)}. The newest is {found[0].Name.Text}");
         EncryptionException? first = null;
         foreach (var (archive, entry) in found)
         {
