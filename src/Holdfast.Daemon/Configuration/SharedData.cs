@@ -39,13 +39,13 @@ internal static class SharedData
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
     /// that keeps copies of the share keeps copies of them too.
     /// </summary>
-    public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters)> MergedShares(HoldfastConfig config)
+    public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters, JobConfig Job)> MergedShares(HoldfastConfig config)
     {
         foreach (var job in config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.MergesDatabases))
         {
             if (MergedTreeOf(config, job) is not { } name) continue;
             var names = MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;
-            yield return (config.FindStore(job.To[0])! with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{names}", "- *"]);
+            yield return (config.FindStore(job.To[0])! with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{names}", "- *"], job);
         }
     }
 

@@ -207,6 +207,13 @@ public sealed class MergeBalanceTests : IDisposable
 
         var refused = await hub.RunAsync("run", "merge");
         Assert.Contains("storage has a newer copy of hex.db", refused.Output + refused.Error, StringComparison.Ordinal);
+        await Eventually.PollAsync(
+            async () => (await hub.RunAsync("cluster", "nodes")).Output,
+            shown => shown.Contains("job merge has not begun", StringComparison.Ordinal),
+            shown => $"the reason why the older database is not copied, in {shown}",
+            ClusterFixture.Patience
+        );
+        Assert.NotEqual(File.GetLastWriteTimeUtc(merged), File.GetLastWriteTimeUtc(CopyOn(storage, "hex.db")!));
         File.Delete(merged);
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
 
@@ -225,6 +232,44 @@ public sealed class MergeBalanceTests : IDisposable
 
         Assert.True((await hub.ReadAsync()).Balances is [{ Merged: 19, Removed: 1 }]);
         Assert.Contains("from the copy on storage", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_lost_merged_database_is_continued_from_an_earlier_version_if_its_copy_is_damaged()
+    {
+        var hub = await StartHubAsync("target-full: 0%", "second");
+        var storage = await StartStorageAsync(hub);
+        var merged = hub.At("copies", "hex.db");
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "game", 20);
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+        foreach (var sql in (string[])["DELETE FROM games WHERE game_id = 'game-1'", "CREATE TABLE notes (text)"])
+        {
+            ClusterMachine.Run("sqlite3", "-cmd", ".timeout 9000", merged, sql);
+            await hub.UntilAsync(
+                _ =>
+                    CopyOn(storage, "hex.db") is { } copy
+                    && File.GetLastWriteTimeUtc(copy) == File.GetLastWriteTimeUtc(merged),
+                "a copy of the edit"
+            );
+        }
+        await hub.Daemon!.KillAsync();
+        var newest = CopyOn(storage, "hex.db")!;
+        var content = await File.ReadAllBytesAsync(newest);
+        content[^1] ^= 1;
+        await File.WriteAllBytesAsync(newest, content);
+        ClusterMachine.Run("touch", "-r", merged, newest);
+        File.Delete(merged);
+        await hub.StartAsync();
+
+        var run = await hub.RunAsync("run", "merge");
+
+        Assert.True(run.Code == 0, run.Output + run.Error);
+        Assert.True((await hub.ReadAsync()).Balances is [{ Merged: 19, Removed: 1 }]);
+        Assert.Contains("without edits after", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
     }
 
     private static async Task UntilCopiedAsync(string copy, string original) =>

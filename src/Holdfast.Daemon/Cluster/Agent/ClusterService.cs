@@ -9,6 +9,7 @@ using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Legacy.Hosts;
@@ -81,7 +82,7 @@ internal sealed class ClusterService
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
         var shares = Config.Stores.Where(store => store.Share is not null)
             .Select(store => Watch(store, isEphemeral, Stores))
-            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters)))
+            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters, one.Job)))
             .ToArray();
         ClusterAgent? agent = null;
         var hosts = Config.Cluster.HostsFile is not { } file ? null : new HostShares(new HostShareServices
@@ -159,7 +160,10 @@ internal sealed class ClusterService
                     agent!.Wake();
                 },
             }),
-            Sets = new NodeSets(identity.Id, sources, receivers, Hooks, Deliveries, () => agent!.Wake(), Time),
+            Sets = new NodeSets(identity.Id, sources, receivers, Hooks, Deliveries, () => agent!.Wake(), Time)
+            {
+                MayExport = () => !Config.Jobs.Any(job => MergeRecord.IsRecovering(Config, job)),
+            },
             Answered = Registry.Note,
             LastView = identity.View,
             Time = Time,
@@ -169,10 +173,12 @@ internal sealed class ClusterService
         await agent.RunAsync(cancellation);
     }
 
-    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null) =>
+    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null, JobConfig? merging = null) =>
         new(store, store.IsEphemeral ?? isEphemeral, stores, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), Time, Log)
         {
             OwnFilters = filters,
+            // Their copies would take a new machine's empty directory for a deletion.
+            Awaited = () => merging is not null && MergeRecord.IsRecovering(Config, merging) ? $"job {merging.Name} has not begun to merge on this machine" : null,
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

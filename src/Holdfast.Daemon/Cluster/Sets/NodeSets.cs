@@ -19,6 +19,9 @@ internal sealed class NodeSets(
     private readonly Dictionary<string, ExportReport> _exports = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
 
+    /// <summary>Whether the data that hooks make sets from is on this machine.</summary>
+    public required Func<bool> MayExport { get; init; }
+
     /// <summary>Sets that it has to distribute.</summary>
     public IReadOnlyList<SetReport> Sets
     {
@@ -45,7 +48,7 @@ internal sealed class NodeSets(
     private Task ExportAsync(CancellationToken cancellation) => PeriodicTask.RunAsync(Look, time, async () =>
     {
         var asked = deliveries().FirstOrDefault(delivery => delivery.Export is { } export && export.Node == node && !IsDone(delivery));
-        if (asked is { Export: { } request })
+        if (asked is { Export: { } request } && MayExport())
         {
             Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: true, Problem: null));
             var began = time.GetTimestamp();

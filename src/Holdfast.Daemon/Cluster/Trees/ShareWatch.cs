@@ -14,6 +14,7 @@ internal sealed class ShareWatch : IWatchSource
 {
     private static readonly TimeSpan PollEphemeral = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Poll = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CountEvery = TimeSpan.FromMinutes(10);
 
     // Counting takes a hundredth of the time at most.
@@ -47,7 +48,7 @@ internal sealed class ShareWatch : IWatchSource
     {
         (_store, IsEphemeral, _stores, _session, _time, _log) = (store, isEphemeral, stores, session, time, log);
         _reader = new JobConfig { Name = store.Share!, Kind = JobKind.Backup, From = store.Name };
-        _host = new HostOpener(store.Name, cancellation => stores.OpenSourceAsync(store.Name, _reader, cancellation), time);
+        _host = new HostOpener(store.Name, OpenSourceAsync, time);
         Trees = [.. Enumerable.Range(1, store.Parts).Select(number => new SharedTree(this, store.Share!, new SharePart(number, store.Parts), session, time))];
     }
 
@@ -66,6 +67,9 @@ internal sealed class ShareWatch : IWatchSource
         get;
         init => (field, _followed, _filters) = (value, value ?? [], Parse(value ?? []));
     }
+
+    /// <summary>What must happen before the store has its files; null once it has them.</summary>
+    public Func<string?> Awaited { get; init; } = static () => null;
 
     /// <summary>Name of the share.</summary>
     public string Name => _store.Share!;
@@ -174,6 +178,16 @@ internal sealed class ShareWatch : IWatchSource
         // A host that is away does not count as watched.
         await (await OpenAsync(cancellation)).DisposeAsync();
         return polling;
+    }
+
+    // The usual wait, when the daemon starts, is too short to be reported.
+    private async ValueTask<IStore> OpenSourceAsync(CancellationToken cancellation)
+    {
+        var began = _time.GetTimestamp();
+        await PeriodicTask.PollAsync(Look, _time, () => Task.FromResult(Awaited() is null || _time.GetElapsedTime(began) >= HostOpener.Patience), cancellation);
+        return Awaited() is { } cause
+            ? throw new StoreException(_store.Name, TreePath.Root, StoreFault.Unavailable, cause)
+            : await _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
     }
 
     // Without filters more is copied than was asked for, and nothing is missing.

@@ -169,12 +169,22 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     {
         if (!file.IsFile || file.Size > MaxNew)
             return false;
-        await using var content = await store.OpenReadAsync(file, cancellation);
-        await using var stream = new ContentStream(content);
         var start = new byte[file.Size];
-        await stream.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+        try
+        {
+            await using var content = await store.OpenReadAsync(file, cancellation);
+            await using var stream = new ContentStream(content);
+            await stream.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+        }
+        catch (StoreException e) when (IsDamage(e))
+        {
+            return false;
+        }
         return !Array.Exists(Markers, marker => start.AsSpan().IndexOf(marker) >= 0);
     }
+
+    // Other faults pass, and the next run gets the newest state.
+    private static bool IsDamage(StoreException failure) => failure.IsMalformed || failure.Fault == StoreFault.Other;
 
     /// <summary>Fetches a state unless it is damaged. Copies keep a damaged database that is still in use.</summary>
     private async ValueTask<bool> TryFetchAsync(
@@ -199,8 +209,15 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             Uid = top.Uid,
             Gid = top.Gid,
         };
-        await using (var content = await from.OpenReadAsync(state, cancellation))
+        try
+        {
+            await using var content = await from.OpenReadAsync(state, cancellation);
             await to.WriteAsync(new WriteRequest { Wanted = wanted, Content = content }, cancellation);
+        }
+        catch (StoreException e) when (e.Store != to.Facts.Name && IsDamage(e))
+        {
+            return false;
+        }
         var file = (await to.StatAsync(Fetched, cancellation))!;
         try
         {
