@@ -170,7 +170,7 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
         var files = tree is { Unknown: true, FilesAtRisk: 0 } ? $"{(tree.Holders.Count < tree.Copies ? "all files" : "recent changes")} may be" : $"{(tree.Unknown ? "at least " : "")}{HumanFormat.Of(tree.FilesAtRisk, "file")}, {HumanFormat.Bytes(tree.BytesAtRisk)},";
         var since = tree.Since is { } moment ? $" since {moment.ToLocalTime():yyyy-MM-dd HH:mm}" : "";
         screen.Line($"{screen.Paint(tree.State == "lost" ? "lost    " : "at risk ", Tone.Bad)} {Printable.Text($"{tree.Share} of {tree.Node}: {files} with fewer than {HumanFormat.Of(tree.Copies, "copy", "copies")}{(tree.State == "lost" ? " of the last version" : "")}{since}{(tree.Reason is { } reason ? $"; {reason}" : "")}")}");
-        foreach (var file in tree.Files) screen.Line($"         {Printable.Text($"{file.Path} ({HumanFormat.Bytes(file.Bytes)}, {HumanFormat.Of(file.Copies, "copy", "copies")})")}");
+        foreach (var file in tree.Files) screen.Line($"         {Printable.Text($"{file.Path} ({HumanFormat.Bytes(file.Bytes)}, {HumanFormat.Of(file.Copies, "copy", "copies")} of its last change)")}");
         if (tree.Next.Count > 0) screen.Line($"         next copy: {Printable.Text(string.Join(", ", tree.Next.Select(place => $"{place.Node}:{place.Store}")))}");
         if (tree.FilesAtRisk > tree.Files.Count) screen.Line($"         and {HumanFormat.Count(tree.FilesAtRisk - tree.Files.Count)} more");
     }

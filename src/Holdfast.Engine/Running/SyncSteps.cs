@@ -275,7 +275,8 @@ internal sealed class SyncSteps(
         IReadOnlyList<Finding> findings =
         [
             .. plan?.Findings ?? [],
-            .. plan?.FirstRun?.Notes ?? [],
+            // They advise a pin.
+            .. (request.HasPins ? plan?.FirstRun?.Notes : null) ?? [],
             .. Recorder.Findings,
         ];
         if (pair is not null && !request.IsReadOnly)

@@ -56,7 +56,7 @@ public sealed class ClusterViewTests
             copies   39 of 40 shares are safe; 3 files, 5.0 kB, with too few copies
             no job   copies notes of gpu-3
             at risk  games of gpu-1: 3 files, 5.0 kB, with fewer than 2 copies; no store has room for 5.0 kB
-                     a.db (5.0 kB, 1 copy)
+                     a.db (5.0 kB, 1 copy of its last change)
                      next copy: hub:copies
                      and 2 more
 

@@ -135,8 +135,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         State = StateOf(tree, files, nodes.GetValueOrDefault(tree.Tree.Node), reader),
         Job = tree.Rule,
         Copies = tree.Copies,
-        // No copy can have more of a machine that has vanished.
-        Current = StateOf(tree, files, nodes.GetValueOrDefault(tree.Tree.Node), reader) == "vanished" ? tree.Holders.Count(copy => copy.WasComplete) : tree.Current,
+        Current = CountCurrent(tree, files, nodes.GetValueOrDefault(tree.Tree.Node), reader),
         Ephemeral = tree.IsEphemeral,
         FilesAtRisk = tree.FilesAtRisk,
         BytesAtRisk = tree.BytesAtRisk,
@@ -150,6 +149,14 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         Holders = [.. tree.Holders.Select(copy => new ClusterCopyRow { Node = NameOf(copy.Node, nodes), Store = copy.Store, Current = copy.IsCurrent, Files = copy.Files, Bytes = copy.Bytes, Confirmed = copy.Confirmed, Missing = copy.Missing })],
         Next = [.. tree.Next.Select(place => new ClusterPlaceRow(NameOf(place.Node, nodes), place.Store))],
     };
+
+    // No copy can have more of a machine that has vanished, also while another copy cannot be read.
+    private int CountCurrent(TreeStatus tree, IReadOnlyList<FileAtRisk> files, ClusterNode? node, string reader)
+    {
+        var isGone = node is null ? tree.IsOnlyInCopies : VanishedAt(tree, node, reader) is not null;
+        return StateOf(tree, files, node, reader) == "vanished" || (isGone && tree.Holders.Any(copy => copy.IsUnreadable))
+            ? tree.Holders.Count(copy => copy.WasComplete) : tree.Current;
+    }
 
     private string StateOf(TreeStatus tree, IReadOnlyList<FileAtRisk> files, ClusterNode? node, string reader)
     {

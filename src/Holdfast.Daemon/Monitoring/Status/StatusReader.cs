@@ -202,7 +202,9 @@ internal sealed class StatusReader(
         string?[] messages =
         [
             absence?.Text ?? error?.Cause,
-            disks.Count > 1 ? DiskText.Of(disks, opened?.Facts, now) : null,
+            disks.Count > 1 && disks.Any(disk => disk.CopiedAt is not null)
+                ? DiskText.Of(disks, opened?.Facts, now)
+                : null,
             deltas,
         ];
         var trouble = absence is null ? "failing" : "absent";

@@ -240,6 +240,26 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         Assert.Equal(RunState.Succeeded, _lastRun.State);
     }
 
+    [Fact]
+    public async Task The_copy_of_a_vanished_machine_counts_while_another_cannot_be_read()
+    {
+        var spot = new FakeNode("spot", NodeRole.Ephemeral);
+        await JoinAsync(spot);
+        await JoinAsync(_other);
+        spot.Share("games", isEphemeral: true);
+        var copy = new CopyReport { Tree = new TreeId(spot.Id, "games"), Store = "copies", Session = spot.Tree("games").Session, Files = 1 };
+        _hub.WithStore().Hold(copy);
+        _other.WithStore().Hold(copy with { Session = null, Missing = [TreePath.Root] });
+        await PassAsync(1, spot, _hub, _other);
+        spot.Change("games", "selfplay.db");
+        await PassAsync(1, spot, _hub, _other);
+        await PassAsync(4, _hub, _other);
+
+        var tree = Assert.Single((await _reader.ReadAsync(Cancellation)).Trees);
+
+        Assert.Equal(("at_risk", 1), (tree.State, tree.Current));
+    }
+
     [Theory]
     [InlineData(true, "not-replicated")]
     [InlineData(false, null)]
