@@ -34,7 +34,10 @@ internal sealed class JobKindRunners : IDisposable
         var merger = new MergeProcess([.. CurrentProgram.Words(), MergeProgram.Word], TimeSpan.FromMinutes(2), time);
         _consolidation = new ConsolidationJob(config, state, stores, merger, time)
         {
-            Cluster = new AbsentCopies(config.StateDirectory, registry.OpenAsync, services.Parts!, time),
+            Cluster = new AbsentCopies(config.StateDirectory, registry.OpenAsync, services.Parts!, time)
+            {
+                Own = new OwnHolders(config, stores, state.Versions, services.Parts!),
+            },
             Damaged = place => services.Parts?.Copies?.NoteDamage(place),
         };
         _archiver = new CopyArchiver

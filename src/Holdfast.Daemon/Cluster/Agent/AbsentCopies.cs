@@ -21,6 +21,12 @@ internal sealed class AbsentCopies(
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(10);
 
+    // Holders that joined after the self-backup are known only when they have reported.
+    private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(30);
+    private readonly long _created = time.GetTimestamp();
+
+    public OwnHolders? Own { get; init; }
+
     /// <inheritdoc/>
     public async Task<IReadOnlyList<CopyHolder>> FindHoldersAsync(string name, CancellationToken cancellation)
     {
@@ -34,18 +40,31 @@ internal sealed class AbsentCopies(
             () => Task.FromResult(!parts.IsDaemon || parts.Network is not null || time.GetElapsedTime(began) > Start),
             cancellation
         );
+        if (parts.IsDaemon && RecoveredMachine.IsMarked(stateDirectory))
+            await PeriodicTask.PollAsync(
+                Look,
+                time,
+                () => Task.FromResult(time.GetElapsedTime(_created) > Gathering),
+                cancellation
+            );
         var trees = (await registry.TreesAsync(time.GetUtcNow(), cancellation))
             .Where(one => one.Tree.Share == name && !one.IsForgotten)
             .ToList();
         var nodes = (await registry.ReadAsync(cancellation)).Nodes.Where(node => node.MayHoldCopies).ToList();
+        var own = new TreeId(identity.Id, name);
+        var here = trees
+            .Where(one => one.Tree == own)
+            .SelectMany(one => one.Holders)
+            .Where(copy => copy.Node == identity.Id);
         return
         [
-            .. from tree in trees.Select(one => one.Tree).Append(new TreeId(identity.Id, name)).Distinct()
+            .. from tree in trees.Select(one => one.Tree).Append(own).Distinct()
             from node in nodes
             select HolderOf(node, tree) with
             {
                 IsKnown = trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
             },
+            .. Own?.Find(own, identity.Name, [.. here.Select(copy => copy.Store)]) ?? [],
         ];
     }
 

@@ -162,7 +162,7 @@ internal sealed class ClusterService
             }),
             Sets = new NodeSets(identity.Id, sources, receivers, Hooks, Deliveries, () => agent!.Wake(), Time)
             {
-                MayExport = () => !Config.Jobs.Any(job => MergeRecord.IsRecovering(Config, job)),
+                MayExport = () => !Config.Jobs.Any(job => RecoveredMachine.IsAwaited(Config, job)),
             },
             Answered = Registry.Note,
             LastView = identity.View,
@@ -178,7 +178,7 @@ internal sealed class ClusterService
         {
             OwnFilters = filters,
             // Their copies would take a new machine's empty directory for a deletion.
-            Awaited = () => merging is not null && MergeRecord.IsRecovering(Config, merging) ? $"job {merging.Name} has not begun to merge on this machine" : null,
+            Awaited = () => merging is not null && RecoveredMachine.IsAwaited(Config, merging) ? $"job {merging.Name} has not begun to merge on this machine" : null,
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

@@ -139,12 +139,7 @@ internal sealed partial class TreeCopier
         _mayRepair = false;
         using var turn = await _turn.EnterAsync(0, cancellation);
         using var slot = await services.Slots.EnterAsync(Urgency(), cancellation);
-        var own = services.Copies.All.Where(other =>
-            other.Tree == _tree
-            && other.Store != damaged.Store
-            && other is { Position: not null, Drop: null, IsUnreadable: false }
-        );
-        foreach (var other in own)
+        foreach (var other in OwnOthers)
             await TryAsync(token => services.Runs.OpenAsync(other, token), other.Lost);
         foreach (var node in _assignment.From)
             await TryAsync(token => services.Network.OpenTreeAsync(node, _tree, null, token), []);

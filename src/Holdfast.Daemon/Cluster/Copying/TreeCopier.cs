@@ -86,7 +86,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
 
     // The readable copies of the tree in this node's other stores.
     private IEnumerable<HeldCopy> OwnOthers => services.Copies.All.Where(other =>
-        other.Tree == _tree && other.Store != _assignment.Store && other is { Position: not null, Drop: null, IsUnreadable: false });
+        other.Tree == _tree && other.Store != _assignment.Store && other.IsReadable);
 
     /// <summary>Takes over a newer assignment of the same copy.</summary>
     public void Update(Assignment newer) => _assignment = newer;
@@ -169,7 +169,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
 
     private async Task RewriteRestingAsync(CancellationToken cancellation)
     {
-        if (_pace is null || !_resting.IsLookDue(_pace.IsOriginGone) || _copy is not { Position: not null, Drop: null, IsUnreadable: false } copy) return;
+        if (_pace is null || !_resting.IsLookDue(_pace.IsOriginGone) || _copy is not { IsReadable: true } copy) return;
         using var slot = await services.FirstSlots.EnterAsync(Urgency(), cancellation);
         using var turn = await _turn.EnterAsync(0, cancellation);
         await services.Runs.RewriteDeltasAsync(copy, _resting, _pace.IsOriginGone, cancellation);

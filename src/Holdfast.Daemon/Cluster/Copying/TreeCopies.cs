@@ -85,6 +85,10 @@ internal sealed record HeldCopy
     [JsonIgnore]
     public NestedStore Place => new(Store, Directory, StoredDirectory);
 
+    /// <summary>Whether it can be read as a state of its tree.</summary>
+    [JsonIgnore]
+    public bool IsReadable => this is { Position: not null, Drop: null, IsUnreadable: false };
+
     /// <summary>What it contains; null while it is not complete.</summary>
     [JsonIgnore]
     public TreePosition? Position => Session is null ? null : new TreePosition(Session, Generation);

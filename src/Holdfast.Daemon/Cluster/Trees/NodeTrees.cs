@@ -46,7 +46,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
         return new LastState(await inspector.OpenAsync(copy, cancellation), state.Baselines, pair);
     };
 
-    private HeldCopy? FindCopy(TreeId tree) => copies.All.Where(copy => copy.Tree == tree && copy is { Position: not null, Drop: null, IsUnreadable: false })
+    private HeldCopy? FindCopy(TreeId tree) => copies.All.Where(copy => copy.Tree == tree && copy.IsReadable)
         .MaxBy(copy => (IsWhole(copy), copy.Generation, !copy.IsInOtherStore));
 
     private static bool IsWhole(HeldCopy copy) => copy is { Missing.Count: 0, Lost.Count: 0 };

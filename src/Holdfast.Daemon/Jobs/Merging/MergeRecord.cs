@@ -123,14 +123,6 @@ internal sealed record MergeRecord(
     /// <summary>Whether a job has run on this machine. A self-backup has no records, so that a new machine has none.</summary>
     public static bool Exists(HoldfastConfig config, JobConfig job) => File.Exists(FileOf(config, job));
 
-    /// <summary>
-    /// Whether a job may still have to fetch its merged databases, which it does before its first merge on a machine.
-    /// </summary>
-    public static bool IsRecovering(HoldfastConfig config, JobConfig job) =>
-        job is { Kind: JobKind.Consolidate, Every: not null }
-        && SharedData.MergedTreeOf(config, job) is not null
-        && !Path.Exists(Path.Combine(config.StateDirectory, Directory, job.Name));
-
     public static MergeRecord? Read(HoldfastConfig config, JobConfig job)
     {
         try

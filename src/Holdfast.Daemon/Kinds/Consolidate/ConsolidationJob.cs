@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Holdfast.Adapters.Merging;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
@@ -14,16 +15,14 @@ namespace Holdfast.Daemon.Kinds.Consolidate;
 /// <summary>Merges the databases of a store into databases that have the rows of all of them.</summary>
 internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, TimeProvider time) : IJobKind, IDisposable
 {
+    // Each run that lacks a copy of the merged databases asks the same question.
+    private static readonly string WithoutCopies = Convert.ToHexStringLower(SHA256.HashData("merge without copies"u8));
+
     // Runs to several destinations of an archive compare at the same time, and would remove each other's notes.
     private readonly SemaphoreSlim _comparing = new(1, 1);
-    private readonly MergedRecovery? _recovery;
 
     /// <summary>Finds the data of other nodes of which no local store has a copy; null outside of a cluster.</summary>
-    public IAbsentCopies? Cluster
-    {
-        get;
-        init => (field, _recovery) = (value, value is null ? null : new MergedRecovery(value, stores, time));
-    }
+    public IAbsentCopies? Cluster { get; init; }
 
     /// <summary>Called with the name of each copy that has a damaged database.</summary>
     public Action<string>? Damaged { get; init; }
@@ -34,7 +33,9 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         var to = await run.LockDestinationAsync(cancellation);
         var (last, notices) = (MergeRecord.Read(config, run.Job), new List<MergeReport>());
-        if (await RecoverAsync(run, to, last, notices, cancellation) is { } obstacle) return run.Record with { State = RunState.Failed, Message = obstacle };
+        if (await RecoverAsync(run, to, last, notices, cancellation) is { } obstacle)
+            return obstacle.IsQuestion ? run.Record with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies, Message = obstacle.Text }
+                : run.Record with { State = RunState.Failed, Message = obstacle.Text };
         var merging = new MergeRun(config, state, stores, process, run, to, last, time) { Cluster = Cluster, Damaged = Damaged, Notices = notices };
         try { return await merging.RunAsync(before, cancellation); }
         catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
@@ -82,15 +83,20 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     /// <inheritdoc/>
     public void Dispose() => _comparing.Dispose();
 
-    private async Task<string?> RecoverAsync(JobRun run, IStore to, MergeRecord? last, List<MergeReport> notices, CancellationToken cancellation)
+    private async Task<MergeObstacle?> RecoverAsync(JobRun run, IStore to, MergeRecord? last, List<MergeReport> notices, CancellationToken cancellation)
     {
-        if (_recovery is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree) return null;
+        if (Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree) return null;
+        var recovery = new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Notices = notices };
         try
         {
-            if (last is not null) return await _recovery.ReplaceLostAsync(run.Job, tree, last, to, notices, cancellation);
-            return MergeRecord.Exists(config, run.Job) ? null : await _recovery.BeginAsync(run.Job, tree, to, notices, cancellation);
+            var obstacle = last is not null ? await recovery.ReplaceLostAsync(last, cancellation)
+                : MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(RecoveredMachine.IsMarked(config.StateDirectory), cancellation);
+            if (obstacle is not null) return obstacle;
+            MergeRun.MakeDirectory(config, run.Job.Name);
+            RecoveredMachine.UnmarkIfResumed(config);
+            return null;
         }
-        catch (RegistryException e) { return $"other nodes may have copies of the merged databases: {e.Message}"; }
+        catch (RegistryException e) { return new MergeObstacle($"other nodes may have copies of the merged databases: {e.Message}", IsQuestion: false); }
     }
 
     private static bool IsMerged(MergeReport report) => report is { Added: 0, Replaced: 0, Refused: 0, Problem: null, LeftOut: [] };

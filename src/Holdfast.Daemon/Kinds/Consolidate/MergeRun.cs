@@ -195,11 +195,12 @@ internal sealed class MergeRun(
             IsOther = true,
         };
 
-    private MergeRequest RequestFor(IStore from) =>
-        RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
-        {
-            IsPlan = _isPlan,
-        };
+    // Notes of the job would say that its merged databases are recovered.
+    private MergeRequest RequestFor(IStore from)
+    {
+        var notes = _isPlan && RecoveredMachine.IsAwaited(config, _job) ? $"{_job.Name}.planned" : _job.Name;
+        return RequestOf(config, _job, from, to, MakeDirectory(config, notes)) with { IsPlan = _isPlan };
+    }
 
     /// <summary>
     /// Opens a store with databases; null for one with copies that is away. The others are merged meanwhile.

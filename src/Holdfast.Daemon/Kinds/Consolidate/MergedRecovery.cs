@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Holdfast.Adapters.Merging;
@@ -12,11 +11,16 @@ using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Kinds.Consolidate;
 
+/// <summary>Why nothing may be merged yet.</summary>
+/// <param name="Text">The cause and the remedy.</param>
+/// <param name="IsQuestion">Whether an approval lets the run merge without the copies.</param>
+internal sealed record MergeObstacle(string Text, bool IsQuestion);
+
 /// <summary>
-/// Gives a machine the newest copies of the merged databases that it lacks. Sources would bring back the games, but not
-/// what the application has marked and deleted. Its methods return why nothing may be merged yet; null if it may.
+/// Gives a machine the newest copies of the merged databases that it lacks, before a run. Sources would bring back the
+/// games, but not what the application has marked and deleted, so only a person may give up a copy.
 /// </summary>
-internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, TimeProvider time)
+internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, JobConfig job, string tree, IStore to)
 {
     private const int MaxNew = 1 << 20;
     private static readonly byte[][] Markers =
@@ -24,36 +28,34 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         Encoding.UTF8.GetBytes(DatabaseMerger.MarkerTable),
         Encoding.Unicode.GetBytes(DatabaseMerger.MarkerTable),
     ];
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
 
     // Such names are not shared.
     private static readonly TreePath Fetched = TreePath.From(".fetched-merged-database");
     private static readonly FilterSet TopFiles = new([FilterRule.Parse("- */", "merged databases")]);
-    private readonly ConcurrentDictionary<string, long> _waitingSince = new(StringComparer.Ordinal);
+    private bool _hasFound;
 
-    /// <summary>Fetches all that are shared as a tree, on a machine that has not merged before, and adds a notice for each.</summary>
-    public async Task<string?> BeginAsync(
-        JobConfig job,
-        string tree,
-        IStore to,
-        List<MergeReport> notices,
-        CancellationToken cancellation
-    )
+    public required bool IsApproved { get; init; }
+
+    /// <summary>Takes what became of each merged database.</summary>
+    public required List<MergeReport> Notices { get; init; }
+
+    /// <summary>Fetches all that are shared as the tree, on a machine that has not merged before.</summary>
+    public async Task<MergeObstacle?> BeginAsync(bool isRecovered, CancellationToken cancellation)
     {
         var into = MergeRecord.RuleOf(job).Into;
-        var mayWait = !await HasAnyAsync(to, into, cancellation);
-        return await RunAsync(job, tree, into.Matches, mayWait, to, notices, cancellation);
+        var hasNone = !await HasAnyAsync(to, into, cancellation);
+        var obstacle = await RunAsync(into.Matches, hasNone, cancellation);
+        return obstacle is null && isRecovered && hasNone && !_hasFound && !IsApproved
+            ? new MergeObstacle(
+                "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
+                    + $"had one, or put them into {to.Facts.Location}. An approval merges the sources again, without the application's edits",
+                IsQuestion: true
+            )
+            : obstacle;
     }
 
-    /// <summary>Fetches merged databases that were deleted or recreated, and adds a notice for each.</summary>
-    public async Task<string?> ReplaceLostAsync(
-        JobConfig job,
-        string tree,
-        MergeRecord last,
-        IStore to,
-        List<MergeReport> notices,
-        CancellationToken cancellation
-    )
+    /// <summary>Fetches merged databases that were deleted or recreated.</summary>
+    public async Task<MergeObstacle?> ReplaceLostAsync(MergeRecord last, CancellationToken cancellation)
     {
         var counted = (last.Counted - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         var lost = new List<string>();
@@ -63,22 +65,16 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             if (file is null or { Size: 0 } || (file.Btime > counted && await IsNewAsync(to, file, cancellation)))
                 lost.Add(name);
         }
-        return lost.Count == 0
-            ? null
-            : await RunAsync(job, tree, lost.Contains, mayWait: true, to, notices, cancellation);
+        return lost.Count == 0 ? null : await RunAsync(lost.Contains, mayWait: true, cancellation);
     }
 
-    private async Task<string?> RunAsync(
-        JobConfig job,
-        string tree,
+    private async Task<MergeObstacle?> RunAsync(
         Func<string, bool> isWanted,
         bool mayWait,
-        IStore to,
-        List<MergeReport> notices,
         CancellationToken cancellation
     )
     {
-        var (opened, states) = (new List<IStore>(), new List<(CopyHolder Holder, IStore Store, Entry State)>());
+        var (opened, states) = (new List<IStore>(), new List<HeldState>());
         string? unreached = null;
         try
         {
@@ -90,53 +86,34 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                         continue;
                     opened.Add(store);
                     await foreach (var state in store.ListAsync(ListRequest.Everything, cancellation))
-                        states.Add((holder, store, state));
+                        states.Add(new HeldState(holder, store, state));
                 }
                 catch (StoreException e)
                 {
-                    unreached ??= holder.IsKnown
-                        ? $"{holder.Name} has copies of the merged databases: {e.Cause}"
-                        : null;
+                    unreached ??=
+                        holder.IsKnown && mayWait
+                            ? $"{holder.Name} may have copies of the merged databases, and cannot be read: {e.Cause}"
+                            : null;
                 }
             }
+            if (unreached is not null && !IsApproved)
+                return new MergeObstacle(
+                    $"{unreached}. Merging waits for it. An approval goes on without the edits that only it has",
+                    IsQuestion: true
+                );
+            if (unreached is not null)
+                Notices.Add(
+                    new() { Merged = tree, Notice = $"may lack edits of the application, because {unreached}" }
+                );
             var newest = states
                 .Where(one => one.State.Path.Depth == 2 && isWanted(one.State.Path.Parent.ToString()))
                 .OrderByDescending(one => one.State.Mtime)
                 .GroupBy(one => one.State.Path.Parent);
-            if (
-                unreached is not null
-                && mayWait
-                && time.GetElapsedTime(_waitingSince.GetOrAdd(tree, time.GetTimestamp())) < Patience
-            )
-                return $"{unreached}; merging waits for it, for at most {Patience.TotalMinutes} minutes. If it is gone for good, run: holdfast cluster revoke --force NODE";
-            if (unreached is not null && mayWait)
-                notices.Add(
-                    new() { Merged = tree, Notice = $"may lack edits of the application, because {unreached}" }
-                );
             foreach (var same in newest)
             {
-                var merged = same.ToAsyncEnumerable()
-                    .Where(async (one, token) => !await IsNewAsync(one.Store, one.State, token));
-                var (holder, _, state) = await merged.FirstOrDefaultAsync(cancellation);
-                if (state is null)
-                    continue;
-                var (path, away) = (same.Key, $"move {same.Key}* out of {to.Facts.Location}");
-                var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
-                if (own is null && log is null)
-                {
-                    (holder, _, state) = await merged.FirstOrDefaultAsync(
-                        (one, token) => TryFetchAsync(job, one.Store, one.State, to, token),
-                        cancellation
-                    );
-                    notices.Add(new() { Merged = path.ToString(), Notice = Describe(holder, state) });
-                }
-                // One that the application has rebuilt without the tables of Holdfast has most of its size.
-                else if (own is null || (own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
-                    return $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, and {away} to get that copy";
-                else if (Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime)
-                    return $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it";
+                if (await ContinueAsync(same.Key, same, cancellation) is { } obstacle)
+                    return new MergeObstacle(obstacle, IsQuestion: false);
             }
-            _waitingSince.TryRemove(tree, out _);
             return null;
         }
         finally
@@ -144,6 +121,38 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             foreach (var store in opened)
                 await store.DisposeAsync();
         }
+    }
+
+    // Returns what is in the way of the copy; null if nothing is.
+    private async Task<string?> ContinueAsync(
+        TreePath path,
+        IEnumerable<HeldState> states,
+        CancellationToken cancellation
+    )
+    {
+        var merged = states
+            .ToAsyncEnumerable()
+            .Where(async (one, token) => !await IsNewAsync(one.Store, one.State, token));
+        if (await merged.FirstOrDefaultAsync(cancellation) is not var (holder, _, state))
+            return null;
+        _hasFound = true;
+        var away = $"move {path}* out of {to.Facts.Location}";
+        var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
+        if (own is null && log is null)
+        {
+            var fetched = await merged.FirstOrDefaultAsync(
+                (one, token) => TryFetchAsync(one.Store, one.State, token),
+                cancellation
+            );
+            Notices.Add(new() { Merged = path.ToString(), Notice = Describe(fetched?.Holder, fetched?.State) });
+            return null;
+        }
+        // One that the application has rebuilt without the tables of Holdfast has most of its size.
+        if (own is null || (own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
+            return $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, and {away} to get that copy";
+        return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
+            ? $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it"
+            : null;
     }
 
     private static ValueTask<bool> HasAnyAsync(IStore to, MergedName into, CancellationToken cancellation) =>
@@ -187,13 +196,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     private static bool IsDamage(StoreException failure) => failure.IsMalformed || failure.Fault == StoreFault.Other;
 
     /// <summary>Fetches a state unless it is damaged. Copies keep a damaged database that is still in use.</summary>
-    private async ValueTask<bool> TryFetchAsync(
-        JobConfig job,
-        IStore from,
-        Entry state,
-        IStore to,
-        CancellationToken cancellation
-    )
+    private async ValueTask<bool> TryFetchAsync(IStore from, Entry state, CancellationToken cancellation)
     {
         if (await to.StatAsync(Fetched, cancellation) is { } left)
             await to.DeleteAsync(left, cancellation);
@@ -234,4 +237,6 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         await to.GetCapability<IMovingStore>()!.MoveAsync(file, state.Path.Parent, cancellation);
         return true;
     }
+
+    private sealed record HeldState(CopyHolder Holder, IStore Store, Entry State);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Holdfast.Adapters.Encryption;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Model;
 using Holdfast.State;
@@ -109,6 +110,7 @@ internal sealed class Recovery(IAccounts accounts, bool isPrivileged, TimeProvid
             WholeCopy(places[own.Name], path);
             Finish(own, path);
         }
+        RecoveredMachine.Mark(staged);
         AtomicFile.Write(Path.Combine(staged, Mark), System.Text.Encoding.UTF8.GetBytes(mark), UnixFileMode.UserRead | UnixFileMode.UserWrite);
         if (manifest.Files.FirstOrDefault(own => own is { IsState: true, Path: SqliteStateDb.FileName }) is { } database && isPrivileged) Ownership.Give(staged, IdOf(database.User, database.Uid, accounts.UserId), IdOf(database.Group, database.Gid, accounts.GroupId));
         if (Directory.Exists(state) && !Directory.EnumerateFileSystemEntries(state).Any()) Directory.Delete(state);

@@ -1,0 +1,144 @@
+using System.Text.Json;
+using Holdfast.Contracts.Commands;
+using Holdfast.Integration.Drive;
+using Holdfast.TestKit;
+using Holdfast.TestKit.Clouds;
+
+namespace Holdfast.Integration.Cluster;
+
+/// <summary>A coordinator comes back from a self-backup that is older than all copies of its merged database.</summary>
+[Trait("row", "C13")]
+[Trait("lane", "slow")]
+public sealed class MergedRecoveryTests : IDisposable
+{
+    private const int Played = 20;
+    private const int Kept = Played - 1;
+    private readonly ClusterFixture _scene = new();
+    private readonly FakeS3 _bucket = new(TimeProvider.System);
+
+    public void Dispose()
+    {
+        _scene.Dispose();
+        _bucket.Dispose();
+    }
+
+    [Fact]
+    public async Task It_finds_the_copy_in_its_bucket()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(
+            $$"""
+            { kind: s3, endpoint: "{{server.Address}}", bucket: b, path-style: true, access-key: key, secret-key: secret }
+            """,
+            holder: "own"
+        );
+        await MergeAndPruneAsync(hub);
+
+        await RecoverAsync(hub);
+
+        await UntilMergedAsync(hub, Kept);
+        Assert.Contains("from the copy on own", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task It_waits_for_a_holder_that_it_does_not_know_unless_that_is_given_up(bool isGivenUp)
+    {
+        var hub = await StartHubAsync("""{ kind: local, path: "{data}/own" }""", holder: "second");
+        var storage = _scene.Make(
+            "storage",
+            $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              second: { kind: local, path: "{data}/second", max-full: 99%, target-full: 98%, min-free: 1% }
+            """,
+            isInMemory: true
+        );
+        Directory.CreateDirectory(storage.At("second"));
+        await ClusterFixture.JoinAsync(hub, storage, "storage");
+        await MergeAndPruneAsync(hub);
+        await storage.Daemon!.KillAsync();
+
+        await RecoverAsync(hub);
+
+        var asked = JsonSerializer.Deserialize(
+            (await hub.RunAsync("run", "merge", "--json")).Output.Trim().Split('\n')[^1],
+            RowJson.Default.RunRow
+        )!;
+        Assert.Contains("no copy of the merged databases", asked.Message, StringComparison.Ordinal);
+        (await hub.RunAsync("plan", "merge")).Ended(0);
+        Assert.False(File.Exists(hub.At("canon", "all.db")));
+        if (isGivenUp)
+            (await hub.RunAsync("approve", asked.Id)).Ended(0);
+        await storage.StartAsync();
+        await UntilMergedAsync(hub, isGivenUp ? Played : Kept);
+        Assert.DoesNotContain("approv", (await hub.RunAsync("cluster")).Output, StringComparison.Ordinal);
+    }
+
+    private static Task UntilMergedAsync(ClusterMachine hub, int games) =>
+        Eventually.PollAsync(
+            async () => (await hub.RunAsync("run", "merge")).Code == 0 ? (await hub.ReadAsync()).Balances : null,
+            balances => balances is [var only] && only.Merged == games,
+            balances => $"{games} merged games, and not {balances?.FirstOrDefault()?.Merged}",
+            ClusterFixture.Patience
+        );
+
+    private static async Task RecoverAsync(ClusterMachine hub)
+    {
+        await hub.Daemon!.KillAsync();
+        File.Delete(hub.At("canon", "all.db"));
+        Directory.Delete(hub.At("../state"), recursive: true);
+        (await hub.RunAsync("recover", "--from", hub.At("archives"), "--passphrase-file", hub.At("phrase"))).Ended(0);
+        await hub.StartAsync();
+    }
+
+    private async Task MergeAndPruneAsync(ClusterMachine hub)
+    {
+        var spot = _scene.Make("spot", """stores: { games: { kind: local, path: "{data}/games", share: games } }""");
+        Directory.CreateDirectory(spot.At("games"));
+        ClusterMachine.Run(
+            "sqlite3",
+            spot.At("games", "a.db"),
+            $"CREATE TABLE games (id TEXT PRIMARY KEY); INSERT INTO games SELECT value FROM generate_series(1, {Played})"
+        );
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await UntilMergedAsync(hub, Played);
+        await hub.Daemon!.TerminateAsync();
+        ClusterMachine.Run("sqlite3", hub.At("canon", "all.db"), "DELETE FROM games WHERE id = '1'");
+        var edited = DateTimeOffset.UtcNow;
+        await hub.StartAsync();
+        await hub.UntilAsync(
+            row =>
+                row.Nodes.Single(node => node.Name == "hub").Seen > edited
+                && row.Trees.Any(tree => tree is { Node: "hub", State: "safe" }),
+            "a copy of the edit"
+        );
+    }
+
+    private async Task<ClusterMachine> StartHubAsync(string own, string holder)
+    {
+        var hub = _scene.Make(
+            "hub",
+            $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              canon: { kind: local, path: "{data}/canon" }
+              archives: { kind: local, path: "{data}/archives" }
+              own: {{own}}
+            jobs:
+              keep: { kind: replicate, shares: games, to: {{holder}}, copies: 1 }
+              merge: { kind: consolidate, from: games, to: canon, key: games.id, into: all.db, every: 365d }
+              self: { kind: self-backup, to: archives, cron: "0 0 29 2 *", passphrase: "file:{data}/phrase" }
+            """
+        );
+        foreach (var name in (string[])["canon", "archives", "own"])
+            Directory.CreateDirectory(hub.At(name));
+        hub.Write("phrase", "a long test passphrase");
+        ClusterMachine.Run("chmod", "600", hub.At("phrase"));
+        (await hub.RunAsync("cluster", "init", "--name", "hub")).Ended(0);
+        (await hub.RunAsync("run", "self")).Ended(0);
+        await hub.StartAsync();
+        return hub;
+    }
+}
