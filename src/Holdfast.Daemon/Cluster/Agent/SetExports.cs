@@ -8,6 +8,7 @@ internal sealed class SetExports(TimeProvider time)
 {
     // A hook that works for an hour and finds nothing new is not called again at once.
     private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Checking = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, (long Number, long Ended)> _ended = new(StringComparer.Ordinal);
 
@@ -38,7 +39,7 @@ internal sealed class SetExports(TimeProvider time)
         if (able.Length == 0 || (last is not null && answer is null or { IsRunning: true }))
             return asked;
         var hasRested =
-            answer is null || HasRested(delivery.Job, answer.Number, limit / 4 < LongestRest ? limit / 4 : LongestRest);
+            answer is null || HasRested(delivery.Job, answer.Number, RestAfter(answer, limit, options.Quiet));
         var due = FindDue(delivery, known, options);
         if (due.Count == 0 && (delivery.Set is not null || offers.Any(set => set.Report.Set is { Files: > 0 })))
             return asked;
@@ -64,6 +65,13 @@ internal sealed class SetExports(TimeProvider time)
         return report.IsRunning ? $"; {set.Node.Name} is making a new one"
             : report.Problem is { } problem ? $"; on {set.Node.Name} {problem}"
             : "";
+    }
+
+    // Files become a set only when they are quiet, which another call would prevent.
+    private static TimeSpan RestAfter(ExportReport answer, TimeSpan limit, TimeSpan quiet)
+    {
+        var rest = limit / 4 < LongestRest ? limit / 4 : LongestRest;
+        return answer.Problem is null && rest < quiet + Checking ? quiet + Checking : rest;
     }
 
     private bool HasRested(string job, long number, TimeSpan rest)

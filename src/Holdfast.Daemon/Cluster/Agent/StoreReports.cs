@@ -50,7 +50,7 @@ internal sealed class StoreReports(HoldfastConfig config, StoreOpener stores, Co
         return await look;
     }
 
-    private static StoreReport Absent(StoreConfig store) => new() { Name = store.Name, Place = "", MaxFull = store.MaxFull, TargetFull = store.TargetFull, MinFree = store.MinFree, IsPresent = false };
+    private static StoreReport Absent(StoreConfig store) => new() { Name = store.Name, Place = "", Machine = store.Network?.Machine, MaxFull = store.MaxFull, TargetFull = store.TargetFull, MinFree = store.MinFree, IsPresent = false };
 
     // Earlier versions make way for new data, so what they take counts as free where room is short.
     private async ValueTask<long> FreeAsync(StoreConfig store, Capacity room, CancellationToken cancellation)
