@@ -207,13 +207,6 @@ public sealed class MergeBalanceTests : IDisposable
 
         var refused = await hub.RunAsync("run", "merge");
         Assert.Contains("storage has a newer copy of hex.db", refused.Output + refused.Error, StringComparison.Ordinal);
-        await Eventually.PollAsync(
-            async () => (await hub.RunAsync("cluster", "nodes")).Output,
-            shown => shown.Contains("job merge has not begun", StringComparison.Ordinal),
-            shown => $"the reason why the older database is not copied, in {shown}",
-            ClusterFixture.Patience
-        );
-        Assert.NotEqual(File.GetLastWriteTimeUtc(merged), File.GetLastWriteTimeUtc(CopyOn(storage, "hex.db")!));
         File.Delete(merged);
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
 

@@ -26,18 +26,35 @@ public sealed class MergedRecoveryTests : IDisposable
     public async Task It_finds_the_copy_in_its_bucket()
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
-        var hub = await StartHubAsync(
-            $$"""
-            { kind: s3, endpoint: "{{server.Address}}", bucket: b, path-style: true, access-key: key, secret-key: secret }
-            """,
-            holder: "own"
-        );
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
         await MergeAndPruneAsync(hub);
 
         await RecoverAsync(hub);
 
         await UntilMergedAsync(hub, Kept);
         Assert.Contains("from the copy on own", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task It_merges_the_games_that_only_its_bucket_still_has()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "[own, vault]", copies: 2);
+        var spot = await MergeAndPruneAsync(hub);
+        (await hub.RunAsync("pause", "merge")).Ended(0);
+        ClusterMachine.Run("sqlite3", spot.At("games", "a.db"), "INSERT INTO games VALUES ('in a version')");
+        ClusterMachine.Run("cp", spot.At("games", "a.db"), spot.At("b.db"));
+        ClusterMachine.Run("sqlite3", spot.At("b.db"), "UPDATE games SET id = 'in a file' WHERE id = 'in a version'");
+        File.Move(spot.At("b.db"), spot.At("games", "b.db"));
+        await UntilInBucketAsync(spot, "a.db");
+        await UntilInBucketAsync(spot, "b.db");
+        File.Delete(spot.At("games", "b.db"));
+        ClusterMachine.Run("sqlite3", "-cmd", ".timeout 9000", spot.At("games", "a.db"), "DELETE FROM games");
+        await UntilInBucketAsync(spot, "a.db");
+
+        await RecoverAsync(hub);
+
+        await UntilMergedAsync(hub, Kept + 2);
     }
 
     [Theory]
@@ -69,12 +86,34 @@ public sealed class MergedRecoveryTests : IDisposable
         Assert.Contains("no copy of the merged databases", asked.Message, StringComparison.Ordinal);
         (await hub.RunAsync("plan", "merge")).Ended(0);
         Assert.False(File.Exists(hub.At("canon", "all.db")));
+        await hub.UntilAsync(
+            row =>
+                row.Trees.Any(tree => tree.Reason?.Contains("has not merged since", StringComparison.Ordinal) == true),
+            "the reason why the empty directory is not copied"
+        );
         if (isGivenUp)
             (await hub.RunAsync("approve", asked.Id)).Ended(0);
         await storage.StartAsync();
         await UntilMergedAsync(hub, isGivenUp ? Played : Kept);
         Assert.DoesNotContain("approv", (await hub.RunAsync("cluster")).Output, StringComparison.Ordinal);
     }
+
+    private static string BucketAt(HandlerServer server) =>
+        $$"""{ kind: s3, endpoint: "{{server.Address}}", bucket: b, path-style: true, access-key: key, secret-key: secret }""";
+
+    // A copy differs from its database in the header.
+    private Task UntilInBucketAsync(ClusterMachine spot, string name) =>
+        Eventually.PollAsync(
+            () =>
+                Task.FromResult(
+                    _bucket
+                        .Contents.FirstOrDefault(one => one.Key.EndsWith($"/games/{name}", StringComparison.Ordinal))
+                        .Value
+                ),
+            copy => copy?[100..].SequenceEqual(File.ReadAllBytes(spot.At("games", name))[100..]) == true,
+            _ => $"{name} in the bucket",
+            ClusterFixture.Patience
+        );
 
     private static Task UntilMergedAsync(ClusterMachine hub, int games) =>
         Eventually.PollAsync(
@@ -89,11 +128,13 @@ public sealed class MergedRecoveryTests : IDisposable
         await hub.Daemon!.KillAsync();
         File.Delete(hub.At("canon", "all.db"));
         Directory.Delete(hub.At("../state"), recursive: true);
+        Directory.Delete(hub.At("vault"), recursive: true);
+        Directory.CreateDirectory(hub.At("vault"));
         (await hub.RunAsync("recover", "--from", hub.At("archives"), "--passphrase-file", hub.At("phrase"))).Ended(0);
         await hub.StartAsync();
     }
 
-    private async Task MergeAndPruneAsync(ClusterMachine hub)
+    private async Task<ClusterMachine> MergeAndPruneAsync(ClusterMachine hub)
     {
         var spot = _scene.Make("spot", """stores: { games: { kind: local, path: "{data}/games", share: games } }""");
         Directory.CreateDirectory(spot.At("games"));
@@ -114,9 +155,10 @@ public sealed class MergedRecoveryTests : IDisposable
                 && row.Trees.Any(tree => tree is { Node: "hub", State: "safe" }),
             "a copy of the edit"
         );
+        return spot;
     }
 
-    private async Task<ClusterMachine> StartHubAsync(string own, string holder)
+    private async Task<ClusterMachine> StartHubAsync(string own, string holder, int copies = 1)
     {
         var hub = _scene.Make(
             "hub",
@@ -125,14 +167,15 @@ public sealed class MergedRecoveryTests : IDisposable
             stores:
               canon: { kind: local, path: "{data}/canon" }
               archives: { kind: local, path: "{data}/archives" }
+              vault: { kind: local, path: "{data}/vault", max-full: 99%, target-full: 98%, min-free: 1% }
               own: {{own}}
             jobs:
-              keep: { kind: replicate, shares: games, to: {{holder}}, copies: 1 }
+              keep: { kind: replicate, shares: games, to: {{holder}}, copies: {{copies}} }
               merge: { kind: consolidate, from: games, to: canon, key: games.id, into: all.db, every: 365d }
               self: { kind: self-backup, to: archives, cron: "0 0 29 2 *", passphrase: "file:{data}/phrase" }
             """
         );
-        foreach (var name in (string[])["canon", "archives", "own"])
+        foreach (var name in (string[])["canon", "archives", "own", "vault"])
             Directory.CreateDirectory(hub.At(name));
         hub.Write("phrase", "a long test passphrase");
         ClusterMachine.Run("chmod", "600", hub.At("phrase"));

@@ -64,7 +64,7 @@ internal sealed class AbsentCopies(
             {
                 IsKnown = trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
             },
-            .. Own?.Find(own, identity.Name, [.. here.Select(copy => copy.Store)]) ?? [],
+            .. Own?.FindUnserved(own, identity.Name, [.. here.Select(copy => copy.Store)]) ?? [],
         ];
     }
 
@@ -117,14 +117,16 @@ internal sealed class AbsentCopies(
                 .Select(copy => copy.Node)
                 .Concat(isOnline ? [tree.Tree.Node] : [])
                 .Concat(others.Select(copy => copy.Node));
+            var directory = CopyRuns.DirectoryOf(node?.Name ?? tree.OriginName, tree.Tree);
             absent.Add(
                 new AbsentCopy(
-                    CopyRuns.DirectoryOf(node?.Name ?? tree.OriginName, tree.Tree),
+                    directory,
                     node?.Seen ?? default,
                     isHere || isComing ? null : token => OpenAsync(tree.Tree, [.. holders.Distinct()], token)
                 )
                 {
                     IsHere = isHere,
+                    Servers = [.. Own?.FindServers(tree.Tree, directory) ?? []],
                     Holders =
                     [
                         .. from id in others.Select(copy => copy.Node).Distinct()

@@ -180,7 +180,7 @@ internal sealed class ClusterService
         {
             OwnFilters = filters,
             // Their copies would take a new machine's empty directory for a deletion.
-            Awaited = () => merging is not null && RecoveredMachine.IsAwaited(Config, merging) ? $"job {merging.Name} has not begun to merge on this machine" : null,
+            Awaited = () => merging is not null && RecoveredMachine.IsAwaited(Config, merging) ? $"job {merging.Name} has not merged since the recovery" : null,
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

@@ -10,34 +10,54 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Cluster.Agent;
 
 /// <summary>
-/// The stores of this machine as holders of copies that it does not serve: they cannot be read at present, or are
-/// newer than the self-backup from which it was recovered.
+/// The stores of this machine as holders. The node itself serves only the best copy of a tree, and none that is newer
+/// than the self-backup from which it was recovered.
 /// </summary>
 internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, IVersions versions, ClusterParts parts)
 {
-    /// <summary>The stores that may have a copy of a tree. <paramref name="known"/> are those that the registry lists.</summary>
-    public IEnumerable<CopyHolder> Find(TreeId tree, string origin, IReadOnlyList<string> known)
+    /// <summary>
+    /// The stores that may have a copy which the node does not serve. <paramref name="known"/> are those that the
+    /// registry lists.
+    /// </summary>
+    public IEnumerable<CopyHolder> FindUnserved(TreeId tree, string origin, IReadOnlyList<string> known)
     {
         var isRecovered = RecoveredMachine.IsMarked(config.StateDirectory);
         return from store in config.Stores
-            where
-                known.Contains(store.Name)
-                || (isRecovered && config.Jobs.Any(job => job.Kind == JobKind.Replicate && job.To.Contains(store.Name)))
-            select new CopyHolder(store.Name, token => OpenAsync(store.Name, tree, origin, token))
+            where known.Contains(store.Name) || (isRecovered && TakesCopies(store))
+            select new CopyHolder(store.Name, token => OpenUnservedAsync(store.Name, token))
             {
                 IsKnown = known.Contains(store.Name) || store is { IsRemote: true, Removable: false },
             };
+
+        // What the node serves is compared with its hashes.
+        async ValueTask<IStore?> OpenUnservedAsync(string name, CancellationToken cancellation)
+        {
+            var states = await OpenAsync(name, CopyRuns.DirectoryOf(origin, tree), cancellation);
+            if (states is null || parts.Copies?.Find(tree, name) is not { IsReadable: true })
+                return states;
+            await states.DisposeAsync();
+            return null;
+        }
     }
 
-    private async ValueTask<IStore?> OpenAsync(string name, TreeId tree, string origin, CancellationToken cancellation)
+    /// <summary>The stores for copies in which databases cannot be read in place.</summary>
+    public IEnumerable<CopyHolder> FindServers(TreeId tree, string directory) =>
+        from store in config.Stores
+        where TakesCopies(store) && !SharedData.IsReadInPlace(store)
+        let copy = parts.Copies?.Find(tree, store.Name)
+        select new CopyHolder(store.Name, token => OpenAsync(store.Name, copy?.Directory ?? directory, token))
+        {
+            IsKnown = !store.Removable,
+            ListsAllVersions = copy is { IsReadable: true } && parts.Copies!.IsConfirmed(copy),
+        };
+
+    private bool TakesCopies(StoreConfig store) =>
+        config.Jobs.Any(job => job.Kind == JobKind.Replicate && job.To.Contains(store.Name));
+
+    private async ValueTask<IStore?> OpenAsync(string name, string directory, CancellationToken cancellation)
     {
-        var directory = CopyRuns.DirectoryOf(origin, tree);
         await using var outer = await stores.OpenAsync(name, null, writable: false, cancellation);
-        // What this node serves is compared with its hashes.
-        if (
-            await outer.StatAsync(TreePath.From(directory), cancellation) is null
-            || parts.Copies?.Find(tree, name) is { IsReadable: true }
-        )
+        if (await outer.StatAsync(TreePath.From(directory), cancellation) is null)
             return null;
         var copy = NestedStore.In(outer, directory).ConfigIn(config);
         var opener = stores.For(config with { Stores = [copy], Jobs = [] });

@@ -14,7 +14,6 @@ internal sealed class ShareWatch : IWatchSource
 {
     private static readonly TimeSpan PollEphemeral = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Poll = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CountEvery = TimeSpan.FromMinutes(10);
 
     // Counting takes a hundredth of the time at most.
@@ -180,15 +179,9 @@ internal sealed class ShareWatch : IWatchSource
         return polling;
     }
 
-    // The usual wait, when the daemon starts, is too short to be reported.
-    private async ValueTask<IStore> OpenSourceAsync(CancellationToken cancellation)
-    {
-        var began = _time.GetTimestamp();
-        await PeriodicTask.PollAsync(Look, _time, () => Task.FromResult(Awaited() is null || _time.GetElapsedTime(began) >= HostOpener.Patience), cancellation);
-        return Awaited() is { } cause
-            ? throw new StoreException(_store.Name, TreePath.Root, StoreFault.Unavailable, cause)
-            : await _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
-    }
+    private async ValueTask<IStore> OpenSourceAsync(CancellationToken cancellation) => Awaited() is { } cause
+        ? throw new StoreException(_store.Name, TreePath.Root, StoreFault.Unavailable, cause)
+        : await _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
 
     // Without filters more is copied than was asked for, and nothing is missing.
     private FilterSet Parse(IReadOnlyList<string> filters)

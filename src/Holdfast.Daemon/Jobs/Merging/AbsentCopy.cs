@@ -17,6 +17,9 @@ internal sealed record AbsentCopy(
 
     /// <summary>The other nodes that have a copy of it.</summary>
     public IReadOnlyList<CopyHolder> Holders { get; init; } = [];
+
+    /// <summary>The servers and encrypted stores of this machine that may have a copy of it.</summary>
+    public IReadOnlyList<CopyHolder> Servers { get; init; } = [];
 }
 
 /// <summary>A node with a copy of a tree.</summary>
@@ -29,6 +32,9 @@ internal sealed record CopyHolder(string Name, Func<CancellationToken, ValueTask
 
     /// <summary>Whether it reports to the coordinator.</summary>
     public bool IsOnline { get; init; } = true;
+
+    /// <summary>False while the catalog of its copy is not read.</summary>
+    public bool ListsAllVersions { get; init; } = true;
 }
 
 /// <summary>What the other nodes of a cluster have for a job that merges databases.</summary>

@@ -63,6 +63,10 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     public bool IsMerged(TreePath path, long modified) =>
         Find(path) is { IsOpen: false } known && known.Modified == modified;
 
+    /// <summary>Whether a state of a file is later than its current copy, which will get there.</summary>
+    public bool IsToCome(TreePath path, long modified) =>
+        Find(path) is { Place.Length: > 0 } known && modified > known.Modified;
+
     /// <summary>Keeps the record of a file elsewhere if it has not changed.</summary>
     public bool TryKeep(TreePath path, string place, long modified)
     {

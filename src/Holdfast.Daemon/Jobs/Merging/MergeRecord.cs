@@ -55,6 +55,12 @@ internal sealed record WaitingRows(string Subject, string? Machine, long? Rows, 
     public bool IsOverdue(DateTimeOffset now) => !IsAcknowledged && now - Since > Patience;
 }
 
+/// <summary>The search of all copies for games that a lost coordinator had not merged, or had merged last.</summary>
+/// <param name="After">The modification time after which states of databases are read.</param>
+/// <param name="Ends">When it ends.</param>
+/// <param name="Done">The copies that were searched.</param>
+internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList<string> Done);
+
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true,
@@ -106,6 +112,9 @@ internal sealed record MergeRecord(
     /// <summary>The names of the merged databases; null if an earlier version has written the record.</summary>
     public IReadOnlyList<string>? Targets { get; init; }
 
+    /// <summary>Null except after a recovery.</summary>
+    public CopySearch? Search { get; init; }
+
     public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
 
     public static MergeRule RuleOf(JobConfig job)
@@ -138,9 +147,12 @@ internal sealed record MergeRecord(
 
     /// <summary>Whether a version of a file in a copy may be a database that the job merges.</summary>
     public static bool MayBeMerged(JobConfig job, string directory, TrashedVersion version) =>
-        version is { Was: { IsFile: true, Size: >= MinDatabase }, WasDamaged: false }
-        && job.Filters.DecideFromRoot(version.Path, false).Included
-        && !IsExcludedCopy(job, PathIn(directory, version.Path));
+        version is { Was: { } state, WasDamaged: false } && MayBeMerged(job, directory, version.Path, state);
+
+    public static bool MayBeMerged(JobConfig job, string directory, TreePath path, Entry state) =>
+        state is { IsFile: true, Size: >= MinDatabase }
+        && job.Filters.DecideFromRoot(path, false).Included
+        && !IsExcludedCopy(job, PathIn(directory, path));
 
     /// <summary>Whether a rule that names the node excludes a path that begins with <c>NODE.ID/SHARE</c>.</summary>
     public static bool IsExcludedCopy(JobConfig job, TreePath path) =>

@@ -4,7 +4,7 @@ using Holdfast.State;
 namespace Holdfast.Daemon.Jobs.Merging;
 
 /// <summary>
-/// Marks a node that was recovered from its self-backup, until all its jobs have their merged databases back.
+/// Marks a node that was recovered from its self-backup, until all its jobs have merged again.
 /// Its records may be older than these databases and their copies.
 /// </summary>
 internal static class RecoveredMachine
@@ -27,13 +27,10 @@ internal static class RecoveredMachine
             File.Delete(Path.Combine(config.StateDirectory, Name));
     }
 
-    /// <summary>
-    /// Whether a job has yet to look for copies of its merged databases, which it does before it first merges on a
-    /// machine. Its notes show that it has. A job with an interval does that when the daemon starts.
-    /// </summary>
+    /// <summary>Whether the merged databases of a job may still be absent, or lack games that only copies have.</summary>
     public static bool IsAwaited(HoldfastConfig config, JobConfig job) =>
         job.Kind == JobKind.Consolidate
+        && IsMarked(config.StateDirectory)
         && SharedData.MergedTreeOf(config, job) is not null
-        && !Path.Exists(Path.Combine(config.StateDirectory, MergeRecord.Directory, job.Name))
-        && (job.Every is not null || IsMarked(config.StateDirectory));
+        && !MergeRecord.Exists(config, job);
 }

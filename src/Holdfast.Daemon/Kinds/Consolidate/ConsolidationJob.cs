@@ -33,11 +33,19 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         var to = await run.LockDestinationAsync(cancellation);
         var (last, notices) = (MergeRecord.Read(config, run.Job), new List<MergeReport>());
-        if (await RecoverAsync(run, to, last, notices, cancellation) is { } obstacle)
+        var recovery = RecoveryOf(run, to, notices);
+        var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
+        if (recovery is not null && await RecoverAsync(recovery, run.Job, last, isRecovered, cancellation) is { } obstacle)
             return obstacle.IsQuestion ? run.Record with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies, Message = obstacle.Text }
                 : run.Record with { State = RunState.Failed, Message = obstacle.Text };
-        var merging = new MergeRun(config, state, stores, process, run, to, last, time) { Cluster = Cluster, Damaged = Damaged, Notices = notices };
-        try { return await merging.RunAsync(before, cancellation); }
+        var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
+        var merging = new MergeRun(config, state, stores, process, run, to, last, time) { Cluster = Cluster, Damaged = Damaged, Notices = notices, Search = search };
+        try
+        {
+            var ended = await merging.RunAsync(before, cancellation);
+            RecoveredMachine.UnmarkIfResumed(config);
+            return ended;
+        }
         catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
     }
 
@@ -83,18 +91,23 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     /// <inheritdoc/>
     public void Dispose() => _comparing.Dispose();
 
-    private async Task<MergeObstacle?> RecoverAsync(JobRun run, IStore to, MergeRecord? last, List<MergeReport> notices, CancellationToken cancellation)
+    private MergedRecovery? RecoveryOf(JobRun run, IStore to, List<MergeReport> notices) =>
+        Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree ? null
+            : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Notices = notices };
+
+    // The margin covers the interval of the job, and the clocks of other machines.
+    private CopySearch BeginSearch(JobConfig job, long? merged)
     {
-        if (Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree) return null;
-        var recovery = new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Notices = notices };
+        var margin = TimeSpan.FromHours(1) + (job.Every < TimeSpan.FromDays(1) ? job.Every.Value : TimeSpan.FromDays(1));
+        return new CopySearch((merged ?? 0) - (margin.Ticks * TimeSpan.NanosecondsPerTick), time.GetUtcNow() + margin, []);
+    }
+
+    private async Task<MergeObstacle?> RecoverAsync(MergedRecovery recovery, JobConfig job, MergeRecord? last, bool isRecovered, CancellationToken cancellation)
+    {
         try
         {
-            var obstacle = last is not null ? await recovery.ReplaceLostAsync(last, cancellation)
-                : MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(RecoveredMachine.IsMarked(config.StateDirectory), cancellation);
-            if (obstacle is not null) return obstacle;
-            MergeRun.MakeDirectory(config, run.Job.Name);
-            RecoveredMachine.UnmarkIfResumed(config);
-            return null;
+            return last is not null ? await recovery.ReplaceLostAsync(last, cancellation)
+                : MergeRecord.Exists(config, job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
         }
         catch (RegistryException e) { return new MergeObstacle($"other nodes may have copies of the merged databases: {e.Message}", IsQuestion: false); }
     }

@@ -1,6 +1,5 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
-using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
@@ -16,7 +15,7 @@ namespace Holdfast.Daemon.Kinds.Consolidate;
 /// One run of a job that merges databases: those in local stores, then those that are only elsewhere in the cluster,
 /// then the versions of copies that no run has read.
 /// </summary>
-internal sealed class MergeRun(
+internal sealed partial class MergeRun(
     HoldfastConfig config,
     IStateDb state,
     StoreOpener stores,
@@ -28,7 +27,6 @@ internal sealed class MergeRun(
 )
 {
     private const int MaxListed = 1000;
-    private const int MaxFailedVersions = 3;
 
     // No store has this name. Notes about fetched databases are kept under it.
     private const string Elsewhere = "*";
@@ -47,6 +45,9 @@ internal sealed class MergeRun(
 
     /// <summary>What became of merged databases before the run.</summary>
     public IReadOnlyList<MergeReport> Notices { get; init; } = [];
+
+    /// <summary>The search that follows a recovery; null if there is none.</summary>
+    public CopySearch? Search { get; set; }
 
     public static string MakeDirectory(HoldfastConfig config, string name)
     {
@@ -178,6 +179,7 @@ internal sealed class MergeRun(
             await MergeVersionsAsync(share, present, cancellation);
             var files = listed.SelectMany(one => one.Files).Select(file => file.Path).Distinct();
             await FetchMissedAsync(trees, files, cancellation);
+            await SearchCopiesAsync(trees, cancellation);
         }
         return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
     }
@@ -195,12 +197,11 @@ internal sealed class MergeRun(
             IsOther = true,
         };
 
-    // Notes of the job would say that its merged databases are recovered.
-    private MergeRequest RequestFor(IStore from)
-    {
-        var notes = _isPlan && RecoveredMachine.IsAwaited(config, _job) ? $"{_job.Name}.planned" : _job.Name;
-        return RequestOf(config, _job, from, to, MakeDirectory(config, notes)) with { IsPlan = _isPlan };
-    }
+    private MergeRequest RequestFor(IStore from) =>
+        RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
+        {
+            IsPlan = _isPlan,
+        };
 
     /// <summary>
     /// Opens a store with databases; null for one with copies that is away. The others are merged meanwhile.
@@ -310,27 +311,6 @@ internal sealed class MergeRun(
         return absent;
     }
 
-    // A copy on this machine lacks the versions of the time in which it was not updated. A holder that is away is asked later.
-    private async Task FetchMissedAsync(
-        IReadOnlyList<AbsentCopy> trees,
-        IEnumerable<TreePath> files,
-        CancellationToken cancellation
-    )
-    {
-        foreach (var path in files.Where(path => _balance.FindUnread(path) is not null))
-        {
-            if (trees.FirstOrDefault(one => one.IsHere && path.IsBelow(TreePath.From(one.Directory))) is not { } tree)
-                continue;
-            var online = tree with { Holders = [.. tree.Holders.Where(holder => holder.IsOnline)] };
-            if (online.Holders.Count > 0 || tree.Holders.Count == 0)
-                await FetchVersionsAsync(
-                    online,
-                    path.Rebase(TreePath.From(tree.Directory), TreePath.Root),
-                    cancellation
-                );
-        }
-    }
-
     private async Task FetchAsync(AbsentCopy copy, CancellationToken cancellation)
     {
         var began = time.GetUtcNow();
@@ -372,175 +352,6 @@ internal sealed class MergeRun(
         _balance.Reach(copy.Directory, began);
         foreach (var file in files)
             await FetchVersionsAsync(copy, file.Path, cancellation);
-    }
-
-    // Games that came and went between two runs are in versions. They are fetched only when a database has lost games.
-    private async Task FetchVersionsAsync(AbsentCopy copy, TreePath file, CancellationToken cancellation)
-    {
-        var path = MergeRecord.PathIn(copy.Directory, file);
-        if (_balance.FindUnread(path) is not { } unread)
-            return;
-        var (problem, isRead, reached) = ((string?)null, false, (long?)null);
-        foreach (var holder in copy.Holders)
-        {
-            try
-            {
-                await using var states = await holder.OpenStates(cancellation);
-                if (states is null)
-                    continue;
-                var request = new ListRequest(Scope.Of([new ScopeItem(file, false)]), FilterSet.Empty);
-                var all = await states.ListAsync(request, cancellation).ToListAsync(cancellation);
-                var steps =
-                    from state in all.DistinctBy(one => one.Mtime)
-                    where
-                        state.Mtime > unread.From
-                        && state.Mtime < unread.Until
-                        && !_balance.HasVersion(path, state.Mtime)
-                    orderby state.Mtime descending
-                    select new VersionStep(state.Mtime, true, scratch => BecomeAsync(scratch, states, state));
-                if (!await MergeChainAsync(path, new(steps), cancellation))
-                    return;
-                (isRead, reached) = (true, all.Select(one => one.Mtime).Append(reached ?? unread.From).Max());
-            }
-            catch (StoreException e)
-            {
-                problem = $"has earlier versions on {holder.Name}, which cannot be fetched: {e.Cause}";
-            }
-        }
-        if (problem is not null && !isRead)
-            _balance.Wait(path, isCopy: true, null, problem, " versions");
-        else
-            // A holder that is behind may yet get a later one.
-            _balance.ReadUntil(path, reached < unread.Until && !copy.IsHere ? reached : null);
-
-        async Task<bool?> BecomeAsync(ScratchCopy scratch, IStore states, Entry state)
-        {
-            await using var content = await states.OpenReadAsync(state, cancellation);
-            return await scratch.BecomeAsync(content, cancellation);
-        }
-    }
-
-    private async Task MergeVersionsAsync(string share, string[] present, CancellationToken cancellation)
-    {
-        foreach (var known in await state.Stores.ListAsync(cancellation))
-        {
-            if (
-                known.Name.Split('/') is not [var name, var node, var tree]
-                || !SharedData.IsCopy(share, node, tree)
-                || config.FindStore(name) is not { } outer
-                // Versions on a server are read only where the local stores lack them.
-                || !(
-                    present.Contains(name)
-                    || (!SharedData.IsReadInPlace(outer) && _balance.WasFetched($"{node}/{tree}"))
-                )
-            )
-                continue;
-            var directory = $"{node}/{tree}";
-            var versions = await state
-                .Versions.OfStoreAsync(known.Uuid, cancellation)
-                .Where(version => MergeRecord.MayBeMerged(_job, directory, version))
-                .ToListAsync(cancellation);
-            var unread = versions
-                .Where(one => !_balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime))
-                .ToHashSet();
-            if (unread.Count == 0 || FindCopy(outer, directory) is not { } copy)
-                continue;
-            foreach (var same in versions.GroupBy(version => version.Path))
-            {
-                // Those between two unread versions lead from one to the other.
-                var chain = same.SkipWhile(one => !unread.Contains(one))
-                    .Reverse()
-                    .SkipWhile(one => !unread.Contains(one))
-                    .Select(one => StepOf(copy, known, one, unread.Contains(one), cancellation));
-                await MergeChainAsync(MergeRecord.PathIn(directory, same.Key), new(chain), cancellation);
-            }
-        }
-    }
-
-    private VersionStep StepOf(
-        StoreConfig copy,
-        KnownStore known,
-        TrashedVersion version,
-        bool isUnread,
-        CancellationToken cancellation
-    ) =>
-        new(
-            version.Was!.Mtime,
-            isUnread,
-            async scratch =>
-            {
-                await using var store = await stores
-                    .For(config with { Stores = [copy], Jobs = [] })
-                    .OpenAsync(copy.Name, null, writable: false, cancellation);
-                // A copy that has taken the place of a lost one has its name, and none of its versions.
-                if (known.IsForgotten && store.Facts.Uuid != known.Uuid)
-                    return null;
-                var kept = store.GetCapability<IVersionStore>()!;
-                return isUnread
-                    ? await scratch.BecomeAsync(kept, version.Place, cancellation)
-                    : await scratch.TryFollowAsync(kept, version.Place, cancellation);
-            }
-        );
-
-    // A copy that was dropped has no versions left. Only the list of copies knows the name of one in an encrypted store.
-    private StoreConfig? FindCopy(StoreConfig outer, string directory) =>
-        !SharedData.IsReadInPlace(outer)
-            ? CopyRuns
-                .ReadCopies(config)
-                .FirstOrDefault(one => (one.Store, one.Directory) == (outer.Name, directory))
-                ?.Place.ConfigIn(config)
-        : Directory.Exists(Path.Combine(outer.Path!, directory))
-            ? new NestedStore(outer.Name, directory).ConfigIn(config)
-        : null;
-
-    /// <summary>Merges the unread versions of a file, the newest first, in one process.</summary>
-    /// <returns>Whether none of them waits.</returns>
-    private async Task<bool> MergeChainAsync(TreePath path, Queue<VersionStep> chain, CancellationToken cancellation)
-    {
-        if (chain.Count == 0)
-            return true;
-        await using var scratch = MakeScratch();
-        var (failures, file) = (0, default(FetchedFile));
-        if (await AdvanceAsync(null) is not { } first)
-            return failures == 0;
-        await using var served = ServedFile.Listen(scratch.Directory, scratch.Read);
-        var last = await MergeAsync(scratch, first, AdvanceAsync, cancellation);
-        // The process has not asked for another version, so it could not open this one.
-        if (file is not null)
-            Enter(last);
-        return failures == 0;
-
-        void Enter(MergeReport report)
-        {
-            failures += _balance.AddVersion(file!, report) ? 0 : 1;
-            file = null;
-        }
-
-        async Task<FetchedFile?> AdvanceAsync(MergeReport? report)
-        {
-            if (report is not null)
-                Enter(report);
-            while (failures < MaxFailedVersions && chain.TryDequeue(out var one))
-            {
-                file = one.IsUnread ? new FetchedFile(path, one.Modified, IsEarlier: true) : null;
-                try
-                {
-                    if (await one.Become(scratch) is not { } isDatabase)
-                        return file = null;
-                    if (file is not null && isDatabase)
-                        return file with { Changed = scratch.TakeChanged(), Size = scratch.Size };
-                    if (file is not null)
-                        Enter(NoDatabase(file));
-                }
-                catch (IOException e)
-                {
-                    // A version that is merged already is only a shortcut: the next one is read as a whole.
-                    if (file is not null)
-                        Enter(new() { Problem = $"cannot be read: {(e as StoreException)?.Cause ?? e.Message}" });
-                }
-            }
-            return null;
-        }
     }
 
     private ScratchCopy MakeScratch()
@@ -665,7 +476,7 @@ internal sealed class MergeRun(
         {
             Acknowledged = BalanceFindings.FindAcknowledged(_findings, open, now),
         };
-        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged);
+        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged) with { Search = Search };
         record.Write(config, _job);
         var overdue = record.Waiting.Where(one => one.IsOverdue(now)).ToList();
         // A database with a finding of its own needs no second one.

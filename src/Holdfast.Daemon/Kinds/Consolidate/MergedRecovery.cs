@@ -32,7 +32,9 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     // Such names are not shared.
     private static readonly TreePath Fetched = TreePath.From(".fetched-merged-database");
     private static readonly FilterSet TopFiles = new([FilterRule.Parse("- */", "merged databases")]);
-    private bool _hasFound;
+
+    /// <summary>The modification time of the newest copy that was found; null for none.</summary>
+    public long? Newest { get; private set; }
 
     public required bool IsApproved { get; init; }
 
@@ -45,7 +47,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         var into = MergeRecord.RuleOf(job).Into;
         var hasNone = !await HasAnyAsync(to, into, cancellation);
         var obstacle = await RunAsync(into.Matches, hasNone, cancellation);
-        return obstacle is null && isRecovered && hasNone && !_hasFound && !IsApproved
+        return obstacle is null && isRecovered && hasNone && Newest is null && !IsApproved
             ? new MergeObstacle(
                 "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
                     + $"had one, or put them into {to.Facts.Location}. An approval merges the sources again, without the application's edits",
@@ -135,7 +137,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             .Where(async (one, token) => !await IsNewAsync(one.Store, one.State, token));
         if (await merged.FirstOrDefaultAsync(cancellation) is not var (holder, _, state))
             return null;
-        _hasFound = true;
+        Newest = Math.Max(Newest ?? 0, state.Mtime);
         var away = $"move {path}* out of {to.Facts.Location}";
         var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
         if (own is null && log is null)

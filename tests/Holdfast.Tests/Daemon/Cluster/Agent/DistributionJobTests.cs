@@ -252,6 +252,27 @@ public sealed class DistributionJobTests : IAsyncDisposable
         Assert.Equal((other.Id, asked.Number + 1), ((await ExportAsync())!.Node, (await ExportAsync())!.Number));
     }
 
+    [Fact]
+    public async Task A_hook_is_not_called_again_before_its_files_can_be_quiet()
+    {
+        var job = _job with { Options = new DistributeOptions { FreshWithin = TimeSpan.FromMinutes(2), WhenStale = "export" } };
+        await JoinAsync();
+        await ReportAsync(_first, Set("old"), hours: 7);
+        await _runs.RunAsync(_runner, job);
+        var asked = (await ExportAsync())!;
+
+        var numbers = new List<long>();
+        for (var i = 0; i < 4; i++)
+        {
+            await ReportAsync(_first, null, hours: 7, new ExportReport("sets", asked.Number, IsRunning: false, null));
+            await _runs.RunAsync(_runner, job);
+            numbers.Add((await ExportAsync())!.Number - asked.Number);
+            _time.Advance(TimeSpan.FromSeconds(30));
+        }
+
+        Assert.Equal([0, 0, 0, 1], numbers);
+    }
+
     [Theory]
     [InlineData(FileSet.MaxNames - 1)]
     [InlineData(FileSet.MaxNames + 1)]
