@@ -182,6 +182,34 @@ public sealed class MergeBalanceTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
+    public async Task A_database_that_came_and_went_before_the_coordinator_got_its_copy_is_merged()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "second");
+        var storage = await StartStorageAsync(hub);
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "first", 20);
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+        Play(spot, "../b.db", "second", 5);
+        File.Move(spot.At("b.db"), spot.At("games/b.db"));
+        await hub.UntilAsync(_ => CopyOn(storage, "b.db") is not null, "a copy of the second database");
+        File.Delete(spot.At("games/b.db"));
+        await hub.Daemon!.TerminateAsync();
+        hub.Configure(hub.Configuration.Replace("to: second, copies: 1", "to: [second, copies], copies: 2"));
+        await hub.StartAsync();
+        await hub.UntilAsync(
+            row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe", Holders.Count: 2 }),
+            "the coordinator's copy"
+        );
+
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+
+        Assert.True((await hub.ReadAsync()).Balances is [{ Merged: 25, Waiting: 0 }]);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
     public async Task A_coordinator_that_has_lost_the_merged_database_takes_its_newest_copy()
     {
         var hub = await StartHubAsync("target-full: 0%", "second");

@@ -59,7 +59,15 @@ internal sealed record WaitingRows(string Subject, string? Machine, long? Rows, 
 /// <param name="After">The modification time after which states of databases are read.</param>
 /// <param name="Ends">When it ends.</param>
 /// <param name="Done">The copies that were searched.</param>
-internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList<string> Done);
+internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList<string> Done)
+{
+    /// <summary>How far the clocks of other machines may differ.</summary>
+    public static readonly TimeSpan Margin = TimeSpan.FromHours(1);
+
+    /// <summary>A modification time that files do not have if they changed after a moment.</summary>
+    public static long Before(DateTimeOffset moment) =>
+        (moment - Margin - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

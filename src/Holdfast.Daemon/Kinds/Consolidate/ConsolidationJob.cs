@@ -95,11 +95,12 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree ? null
             : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Notices = notices };
 
-    // The margin covers the interval of the job, and the clocks of other machines.
-    private CopySearch BeginSearch(JobConfig job, long? merged)
+    // The merged databases lack what changed since the run before their copy.
+    private CopySearch BeginSearch(JobConfig job, long? copied)
     {
-        var margin = TimeSpan.FromHours(1) + (job.Every < TimeSpan.FromDays(1) ? job.Every.Value : TimeSpan.FromDays(1));
-        return new CopySearch((merged ?? 0) - (margin.Ticks * TimeSpan.NanosecondsPerTick), time.GetUtcNow() + margin, []);
+        var interval = job.Every < TimeSpan.FromDays(1) ? job.Every.Value : TimeSpan.FromDays(1);
+        var merged = DateTimeOffset.UnixEpoch.AddTicks((copied ?? 0) / TimeSpan.NanosecondsPerTick) - interval;
+        return new CopySearch(CopySearch.Before(merged), time.GetUtcNow() + interval + CopySearch.Margin, []);
     }
 
     private async Task<MergeObstacle?> RecoverAsync(MergedRecovery recovery, JobConfig job, MergeRecord? last, bool isRecovered, CancellationToken cancellation)

@@ -67,33 +67,54 @@ internal sealed partial class MergeRun
             _balance.ReadUntil(path, reached < unread.Until && !copy.IsHere ? reached : null);
     }
 
-    // The lost coordinator's copies are gone. New ones lack the databases and games that were deleted at their origin.
+    // A new copy lacks the databases and games that were deleted at its origin. Older copies have them.
     private async Task SearchCopiesAsync(IReadOnlyList<AbsentCopy> trees, CancellationToken cancellation)
     {
+        foreach (var tree in trees.Where(tree => tree.IsHere))
+        {
+            if (
+                last?.Fetched.TryGetValue(tree.Directory, out var fetched) == true
+                && !await SearchTreeAsync(tree, CopySearch.Before(fetched), [], cancellation)
+            )
+                _balance.Reach(tree.Directory, fetched);
+        }
         if (Search is not { } search)
             return;
-        var (done, isWaiting) = (search.Done.ToHashSet(StringComparer.Ordinal), false);
+        var (done, isReached) = (search.Done.ToHashSet(StringComparer.Ordinal), true);
         foreach (var tree in trees.Where(tree => tree.IsHere || tree.Open is not null))
+            isReached &= await SearchTreeAsync(tree, search.After, done, cancellation);
+        Search = !isReached || time.GetUtcNow() < search.Ends ? search with { Done = [.. done] } : null;
+    }
+
+    /// <returns>False if a copy cannot be read.</returns>
+    private async Task<bool> SearchTreeAsync(
+        AbsentCopy tree,
+        long after,
+        HashSet<string> done,
+        CancellationToken cancellation
+    )
+    {
+        var isReached = true;
         foreach (var holder in tree.Holders.Where(holder => holder.IsOnline).Concat(tree.Servers))
         {
             var name = $"{tree.Directory} on {holder.Name}";
             try
             {
-                if (!done.Contains(name) && await SearchCopyAsync(tree.Directory, holder, search.After, cancellation))
+                if (!done.Contains(name) && await SearchCopyAsync(tree.Directory, holder, after, cancellation))
                     done.Add(name);
             }
             catch (StoreException e) when (holder.IsKnown)
             {
                 var problem = $"may have more on {holder.Name}, which cannot be read: {e.Cause}";
                 _balance.Wait(TreePath.From(tree.Directory), isCopy: true, null, problem, $" on {holder.Name}");
-                isWaiting = true;
+                isReached = false;
             }
             catch (StoreException)
             {
-                // A removable store is searched when it is back.
+                // A removable store may be away.
             }
         }
-        Search = isWaiting || time.GetUtcNow() < search.Ends ? search with { Done = [.. done] } : null;
+        return isReached;
     }
 
     /// <returns>Whether all states in the copy are merged.</returns>
