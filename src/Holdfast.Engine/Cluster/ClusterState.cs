@@ -11,6 +11,9 @@ public sealed record ClusterState
     /// <summary>All nodes that are not revoked; in an answer to a report without ephemeral ones that have been silent for an hour.</summary>
     public IReadOnlyList<ClusterNode> Nodes { get; init => field = value ?? []; } = [];
 
+    /// <summary>Whether a node has not reported for a while in which others have.</summary>
+    public bool IsSilent(string node) => !(Nodes.Max(one => one.Seen) - Nodes.FirstOrDefault(one => one.Id == node)?.Seen < Patience.Present);
+
     /// <summary>Ids of revoked nodes whose certificates have not expired.</summary>
     public IReadOnlyList<string> Revoked { get; init => field = value ?? []; } = [];
 

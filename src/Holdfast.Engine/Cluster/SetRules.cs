@@ -33,8 +33,9 @@ public static class SetRules
     /// <summary>Ages that differ by less may be those of one moment.</summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
 
-    // Anything smaller is not judged by its size.
+    // Smaller files vary more, so they count only when they are all but empty.
     private const long FewBytes = 1_000_000;
+    private const long VeryFewBytes = 1_000;
     private const int MaxExamples = 5;
 
     /// <summary>What a job distributes now.</summary>
@@ -233,7 +234,13 @@ public static class SetRules
             + (more > 0 ? $" and {HumanFormat.Count(more)} more" : "");
     }
 
-    internal static bool HasShrunk(SetFile before, long size) => before.Size >= FewBytes && size < before.Size / 2;
+    internal static bool HasShrunk(SetFile before, long size) =>
+        size
+        < (
+            before.Size >= FewBytes ? before.Size / 2
+            : before.Size >= VeryFewBytes ? before.Size / 10
+            : 0
+        );
 
     /// <summary>Adds the question that a set raises. What was approved before, or is excluded now, raises none.</summary>
     internal static SetProposal Judge(

@@ -95,7 +95,7 @@ public sealed class MergedRecoveryTests : IDisposable
             (await hub.RunAsync("approve", asked.Id)).Ended(0);
         await storage.StartAsync();
         await UntilMergedAsync(hub, isGivenUp ? Played : Kept);
-        Assert.DoesNotContain("approv", (await hub.RunAsync("cluster")).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("approv", (await hub.RunAsync("jobs")).Output, StringComparison.Ordinal);
     }
 
     private static string BucketAt(HandlerServer server) =>
@@ -126,11 +126,14 @@ public sealed class MergedRecoveryTests : IDisposable
     private static async Task RecoverAsync(ClusterMachine hub)
     {
         await hub.Daemon!.KillAsync();
-        File.Delete(hub.At("canon", "all.db"));
         Directory.Delete(hub.At("../state"), recursive: true);
-        Directory.Delete(hub.At("vault"), recursive: true);
-        Directory.CreateDirectory(hub.At("vault"));
         (await hub.RunAsync("recover", "--from", hub.At("archives"), "--passphrase-file", hub.At("phrase"))).Ended(0);
+        foreach (var store in (string[])["canon", "vault"])
+        {
+            Directory.Delete(hub.At(store), recursive: true);
+            Directory.CreateDirectory(hub.At(store));
+            (await hub.RunAsync("stores", "forget", store)).Ended(0);
+        }
         await hub.StartAsync();
     }
 
@@ -180,6 +183,7 @@ public sealed class MergedRecoveryTests : IDisposable
         hub.Write("phrase", "a long test passphrase");
         ClusterMachine.Run("chmod", "600", hub.At("phrase"));
         (await hub.RunAsync("cluster", "init", "--name", "hub")).Ended(0);
+        (await hub.RunAsync("run", "merge")).Ended(0);
         (await hub.RunAsync("run", "self")).Ended(0);
         await hub.StartAsync();
         return hub;

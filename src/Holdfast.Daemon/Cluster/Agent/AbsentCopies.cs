@@ -62,6 +62,7 @@ internal sealed class AbsentCopies(
             from node in nodes
             select HolderOf(node, tree) with
             {
+                Name = node.Id == identity.Id ? "a store of this machine" : node.Name,
                 IsKnown = trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
             },
             .. Own?.FindUnserved(own, identity.Name, [.. here.Select(copy => copy.Store)]) ?? [],

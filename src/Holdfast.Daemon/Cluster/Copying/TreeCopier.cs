@@ -161,10 +161,10 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         return problem is null;
     }
 
-    // A copy on a full disk is assigned like any other, but falls behind.
+    // A copy on a full disk or a silent node is assigned like any other, but falls behind.
     private bool HasWorkingOther() =>
         Rule is { Copies: > 1 }
-        && (_assignment.From.Any(node => node != _tree.Node)
+        && (_assignment.From.Any(node => node != _tree.Node && services.View()?.IsSilent(node) != true)
             || OwnOthers.Any(other => other.Missing.Count == 0 && other.Generation >= _copy?.Generation));
 
     private async Task RewriteRestingAsync(CancellationToken cancellation)

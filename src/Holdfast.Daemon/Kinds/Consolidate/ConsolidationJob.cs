@@ -36,8 +36,11 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var recovery = RecoveryOf(run, to, notices);
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
         if (recovery is not null && await RecoverAsync(recovery, run.Job, last, isRecovered, cancellation) is { } obstacle)
-            return obstacle.IsQuestion ? run.Record with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies, Message = obstacle.Text }
-                : run.Record with { State = RunState.Failed, Message = obstacle.Text };
+        {
+            // The run was recorded with the disk of the lost machine, where no later run would end its question.
+            var held = run.Record with { DestinationUuid = to.Facts.Uuid, Message = obstacle.Text };
+            return obstacle.IsQuestion ? held with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies } : held with { State = RunState.Failed };
+        }
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
         var merging = new MergeRun(config, state, stores, process, run, to, last, time) { Cluster = Cluster, Damaged = Damaged, Notices = notices, Search = search };
         try
