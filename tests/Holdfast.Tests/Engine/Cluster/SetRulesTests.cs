@@ -85,6 +85,17 @@ public sealed class SetRulesTests
     }
 
     [Theory]
+    [InlineData(24_000, 0, true)]
+    [InlineData(24_000, 8_000, false)]
+    [InlineData(500, 0, false)]
+    public void A_small_file_needs_approval_only_when_it_is_all_but_empty(long before, long after, bool isAsked)
+    {
+        static FileSet Of(string id, long size) => new() { Id = id, Files = 1, Bytes = size, Names = [new SetFile("train.csv", size)] };
+
+        Assert.Equal(isAsked, SetRules.FindLoss(Of("old", before), Of("new", after), Tenth) is not null);
+    }
+
+    [Theory]
     [InlineData("role:trainer", true)]
     [InlineData("role:ephemeral", true)]
     [InlineData("sets", true)]
