@@ -110,7 +110,7 @@ public sealed class MergedRecoveryTests : IDisposable
                         .Contents.FirstOrDefault(one => one.Key.EndsWith($"/games/{name}", StringComparison.Ordinal))
                         .Value
                 ),
-            copy => copy?[100..].SequenceEqual(File.ReadAllBytes(spot.At("games", name))[100..]) == true,
+            copy => copy?.AsSpan(100).SequenceEqual(File.ReadAllBytes(spot.At("games", name)).AsSpan(100)) == true,
             _ => $"{name} in the bucket",
             ClusterFixture.Patience
         );
@@ -119,7 +119,7 @@ public sealed class MergedRecoveryTests : IDisposable
         Eventually.PollAsync(
             async () => (await hub.RunAsync("run", "merge")).Code == 0 ? (await hub.ReadAsync()).Balances : null,
             balances => balances is [var only] && only.Merged == games,
-            balances => $"{games} merged games, and not {balances?.FirstOrDefault()?.Merged}",
+            balances => $"{games} merged games, and not {balances?.Sum(one => one.Merged)}",
             ClusterFixture.Patience
         );
 

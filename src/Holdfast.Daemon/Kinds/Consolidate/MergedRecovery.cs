@@ -138,7 +138,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         if (await merged.FirstOrDefaultAsync(cancellation) is not var (holder, _, state))
             return null;
         Newest = Math.Max(Newest ?? 0, state.Mtime);
-        var away = $"move {path}* out of {to.Facts.Location}";
+        var away = $"move {path}* out of {to.Facts.Location} and run this job";
         var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
         if (own is null && log is null)
         {
@@ -151,7 +151,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         }
         // One that the application has rebuilt without the tables of Holdfast has most of its size.
         if (own is null || (own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
-            return $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, and {away} to get that copy";
+            return $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, {away} to get that copy";
         return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
             ? $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it"
             : null;
