@@ -199,7 +199,9 @@ internal sealed class SharedRows(
             ours = Read(table, where);
         }
         var number = ours is not null && member.OwnNumber >= 0 ? ours[member.OwnNumber].Number : known?.Number ?? 0;
-        if (ours is null && known is not null)
+        if (ours is null && known is not null && Contradicts(member, row, columns, known))
+            Refuse(table, original, "it was deleted in the merged database, and had other values there");
+        else if (ours is null && known is not null)
             NoteDeleted(table, original, row, number, where);
         else if (ours is null)
             number = Insert(table, original, row);
@@ -227,6 +229,14 @@ internal sealed class SharedRows(
                     .Run();
         return number;
     }
+
+    // Games of the database that it came from would get the values of another one.
+    private bool Contradicts(MergedTable table, SqlValue[] row, int[] columns, Known known) =>
+        known.Origin != source.Origin
+        && columns
+            .Where(column => !row[column].IsNull && !rule.LetsDiffer(table.Shape, column))
+            .Select(column => HashOf(table, column, row[column]))
+            .Any(hash => known.Values.Any(value => value >> 32 == hash >> 32 && value != hash));
 
     // It stays deleted until a game needs it. It keeps its number, which merged games may still have.
     private void NoteDeleted(int table, SqlValue[] original, SqlValue[] row, long number, (int, SqlValue)[] where)

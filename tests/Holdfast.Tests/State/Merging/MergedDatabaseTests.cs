@@ -356,6 +356,27 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(expected.Length == 0, Query("SELECT name FROM models").Count == 0);
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public void A_deleted_model_comes_back_from_another_source_only_with_the_same_values(int weights, int rejected)
+    {
+        const string schema =
+            "CREATE TABLE models (id INTEGER PRIMARY KEY, name TEXT UNIQUE, weights); CREATE TABLE games (game_id TEXT PRIMARY KEY, model REFERENCES models);";
+        Source("a.db", $"{schema} INSERT INTO models VALUES (1, 'best', 1); INSERT INTO games VALUES ('a', 1)");
+        _lab.Merge();
+        Merged("DELETE FROM games; DELETE FROM models");
+        Source("b.db", $"{schema} INSERT INTO models VALUES (7, 'best', {weights}); INSERT INTO games VALUES ('b', 7)");
+
+        _lab.Merge();
+
+        Assert.Equal(
+            rejected,
+            _lab.Rejected.Count(line => line.Contains("had other values", StringComparison.Ordinal))
+        );
+        Assert.Equal(rejected == 0 ? ["1"] : [], Query("SELECT weights FROM games JOIN models ON id = model"));
+    }
+
     [Fact]
     public void Rows_that_belong_to_no_game_are_named_unless_the_tables_are_listed()
     {
