@@ -132,7 +132,11 @@ internal sealed class CopyInspector(
         // A state that was recovered from a backup is older than the copy.
         if (!copies.IsConfirmed(copy))
             await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
-        return await RecordComparison.FindMissingAsync(state.Baselines, copy.Rule, store, cancellation);
+        var missing = await RecordComparison.FindMissingAsync(state.Baselines, copy.Rule, store, cancellation);
+        // A file is listed with its newest size and time also if one of its deltas is gone.
+        return store.GetCapability<IIncrementalStore>() is { } deltas
+            ? [.. missing.Union(await deltas.ListIncompleteAsync(cancellation))]
+            : missing;
     }
 
     // Throws if the store is not there.

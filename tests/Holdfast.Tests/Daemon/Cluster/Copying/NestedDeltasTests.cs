@@ -50,6 +50,20 @@ public sealed class NestedDeltasTests : CopyFixture
     }
 
     [Fact]
+    public async Task The_check_of_a_copy_finds_a_file_that_has_lost_a_delta()
+    {
+        var (runs, copy) = await CopyTwiceAsync();
+        var inspector = new CopyInspector(ConfigOf("lab"), State, runs, Copies, Time);
+        Assert.Empty((await inspector.FindLostAsync(copy, Cancellation))!);
+
+        _bucket.Server.Lose(
+            _bucket.Server.Contents.Keys.Single(key => key.Contains("/changes/", StringComparison.Ordinal))
+        );
+
+        Assert.Equal([TreePath.From("a.db")], await inspector.FindLostAsync(copy, Cancellation));
+    }
+
+    [Fact]
     public async Task A_job_that_reads_the_bucket_copies_the_newest_content()
     {
         await CopyTwiceAsync();
