@@ -69,7 +69,7 @@ internal sealed class ClusterService
     {
         ClusterIdentity? identity;
         if (!ClusterIdentity.Exists(Config.StateDirectory) && Config.Stores.FirstOrDefault(store => store.Share is not null) is { } shared)
-            Log.Warn("cluster", "nobody copies a share, because this machine is in no cluster; run: holdfast cluster join", ("share", shared.Share!));
+            Log.Warn("cluster", "a share is not copied, because this machine has not joined a cluster; run: holdfast cluster join", ("share", shared.Share!));
         while ((identity = ClusterIdentity.Load(Config.StateDirectory, Time)) is null) await Task.Delay(LookEvery, Time, cancellation);
         await TakePartAsync(identity, cancellation);
     }

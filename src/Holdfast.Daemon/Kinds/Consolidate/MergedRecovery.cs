@@ -100,7 +100,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             }
             if (unreached is not null && !IsApproved)
                 return new MergeObstacle(
-                    $"{unreached}. Merging waits for it. An approval goes on without the edits that only it has",
+                    $"{unreached}. Merging waits for it. Approve to merge now, without the edits in those copies",
                     IsQuestion: true
                 );
             if (unreached is not null)
