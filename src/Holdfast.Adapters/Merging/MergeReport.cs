@@ -98,6 +98,9 @@ public sealed record MergeReport
     /// <summary>What is wrong; null for nothing.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Whether the merged database is protected, and was deleted or recreated. Nothing is merged then.</summary>
+    public bool IsLost { get; init; }
+
     /// <summary>Whether the file has only the name of a database.</summary>
     public bool IsForeign { get; init; }
 
@@ -145,6 +148,7 @@ public sealed record MergeReport
             if (BrokenReference is not null) json.WriteString("broken_reference", BrokenReference);
             if (Notice is not null) json.WriteString("notice", Notice);
             if (Problem is not null) json.WriteString("problem", Problem);
+            if (IsLost) json.WriteBoolean("lost", true);
             if (IsForeign) json.WriteBoolean("foreign", true);
             json.WriteEndObject();
         }
@@ -194,6 +198,7 @@ public sealed record MergeReport
                 BrokenReference = Text("broken_reference"),
                 Notice = Text("notice"),
                 Problem = Text("problem"),
+                IsLost = root.TryGetProperty("lost", out _),
                 IsForeign = root.TryGetProperty("foreign", out _),
             };
         }

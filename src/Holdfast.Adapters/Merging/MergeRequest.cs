@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Merging;
 /// <summary>What the process that merges databases is asked: one line of JSON, then one line for each file, then an empty line.</summary>
 public sealed record MergeRequest
 {
-    private const int Version = 5;
+    private const int Version = 6;
 
     /// <summary>The directory with the databases.</summary>
     public required string From { get; init; }
@@ -40,6 +40,9 @@ public sealed record MergeRequest
     /// <summary>Columns that keep their first value.</summary>
     public IReadOnlyList<string> MayDiffer { get; init; } = [];
 
+    /// <summary>The merged databases that are not begun again if they are lost.</summary>
+    public IReadOnlyList<string> Protected { get; init; } = [];
+
     /// <summary>The name of the data that the job merges.</summary>
     public string Source { get; init; } = "";
 
@@ -70,6 +73,7 @@ public sealed record MergeRequest
             if (Where is not null) json.WriteString("where", Where);
             if (Tables is not null) json.WriteString("tables", string.Join('\n', Tables));
             if (MayDiffer.Count > 0) json.WriteString("may_differ", string.Join('\n', MayDiffer));
+            json.WriteString("protected", string.Join('/', Protected));
             json.WriteString("source", Source);
             json.WriteString("store", Store);
             if (Fetched is { } fetched)
@@ -108,6 +112,7 @@ public sealed record MergeRequest
                 ? Text("tables").Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 : null,
             MayDiffer = root.TryGetProperty("may_differ", out _) ? Text("may_differ").Split('\n') : [],
+            Protected = Text("protected").Split('/', StringSplitOptions.RemoveEmptyEntries),
             Source = Text("source"),
             Store = Text("store"),
             Fetched = root.TryGetProperty("fetched", out var fetched)

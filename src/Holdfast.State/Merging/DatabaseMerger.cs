@@ -37,6 +37,7 @@ public sealed class DatabaseMerger : IDisposable
     /// <param name="newId">Makes identities that were never used before.</param>
     /// <param name="beat">Called now and then while it goes on.</param>
     /// <exception cref="MergeException">A newer version of the program has merged here.</exception>
+    /// <exception cref="LostTargetsException">A protected merged database is lost.</exception>
     /// <exception cref="StateException">The notes cannot be used.</exception>
     public DatabaseMerger(MergeRule rule, MergePlaces places, bool isPlan, Func<string> newId, Action beat)
     {
@@ -48,7 +49,13 @@ public sealed class DatabaseMerger : IDisposable
             AddKey = _notes.AddKey,
             SaveRemoved = _notes.SaveRemoved,
         };
-        var isValid = _notes.IsFor(rule) && _targets.TryContinue(_notes.ReadTargets());
+        var known = _notes.IsFor(rule) ? _notes.ReadTargets() : null;
+        if (_targets.FindLost(known ?? []) is [_, ..] lost)
+        {
+            Dispose();
+            throw new LostTargetsException(lost);
+        }
+        var isValid = known is not null && _targets.TryContinue(known);
         _former = new FormerTargets(rule, places, _notes);
         if (!isValid)
             _former.Find();

@@ -25,6 +25,13 @@ public sealed class MergeException(string message) : Exception(message)
     };
 }
 
+/// <summary>Protected merged databases were deleted or recreated. Nothing was merged.</summary>
+public sealed class LostTargetsException(IReadOnlyList<string> names) : Exception($"{string.Join(", ", names)} was deleted or recreated")
+{
+    /// <summary>Their names.</summary>
+    public IReadOnlyList<string> Names { get; } = names;
+}
+
 /// <summary>A merged database cannot be written. Others can.</summary>
 internal sealed class TargetException(string message) : Exception(message)
 {

@@ -68,6 +68,9 @@ public sealed record MergePlaces(string Directory, string Notes, string? FileSys
     /// <summary>The store with the databases if it holds copies; empty otherwise.</summary>
     public string Store { get; init; } = "";
 
+    /// <summary>The merged databases that may have copies. One that is lost is not begun again.</summary>
+    public IReadOnlyList<string> Protected { get; init; } = [];
+
     /// <summary>
     /// Directories by the descriptors that hold them. From now on, SQLite changes nothing outside of them in this
     /// process.

@@ -9,6 +9,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     /// <summary>The most that are open at once.</summary>
     public const int MaxOpen = 16;
 
+    private const string Lost = "was deleted or recreated during this run";
     private const int CacheKiB = 48 << 10;
     private const int MinChecked = 1_000;
     private const int MaxChecked = 20_000;
@@ -19,6 +20,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     private readonly SortedSet<string> _opened = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (Connection Connection, bool IsIdle)> _open = new(StringComparer.Ordinal);
     private readonly HashSet<string> _adopted = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _rebuilt = new(StringComparer.Ordinal);
     private readonly HashSet<string> _withRemovals = new(StringComparer.Ordinal);
 
     /// <summary>What is known of each. The stamp is empty unless its counts were right when this run began.</summary>
@@ -75,6 +77,26 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
             : null;
     }
 
+    /// <summary>
+    /// The protected ones that were deleted or recreated. One that the application has rebuilt without the tables of
+    /// Holdfast has most of its games.
+    /// </summary>
+    public List<string> FindLost(Dictionary<string, TargetNote> notes)
+    {
+        var unmarked = places.Protected.Where(name =>
+            !Has(name) || (ReadMarker(name, out var isRead) is null && isRead)
+        );
+        var lost = new List<string>();
+        foreach (var name in unmarked)
+        {
+            if (Has(name) && CountGames(name) > (notes.GetValueOrDefault(name)?.Rows ?? 0) / 2)
+                _rebuilt.Add(name);
+            else
+                lost.Add(name);
+        }
+        return lost;
+    }
+
     /// <summary>Takes over notes, unless a database was removed, or restored from an earlier time.</summary>
     public bool TryContinue(Dictionary<string, TargetNote> notes)
     {
@@ -108,12 +130,14 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
         if (_open.Count >= MaxOpen && !_open.ContainsKey(name))
             Close(_open.First(one => one.Value.IsIdle).Key);
         var file = FileOf(name);
+        if (file != name && IsProtected(name))
+            throw new MergeException(Lost);
         var uri = MergePlaces.Uri(places.Directory, file, file == name ? "rw" : "rwc");
         var connection = _open.TryGetValue(name, out var idle)
             ? idle.Connection
             : Connection.OpenForeign(isPlan && !Has(file) ? ":memory:" : uri, places.FileSystem);
         _open[name] = (connection, false);
-        return connection;
+        return IsProtected(name) && MergeMarker.Read(connection) is null ? throw new MergeException(Lost) : connection;
     }
 
     /// <summary>Divides the memory for pages among those that are open.</summary>
@@ -247,7 +271,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     private MergedState Finish(string name, DateTimeOffset now, TimeSpan interval)
     {
         var (file, growth) = (FileOf(name), _growth.GetValueOrDefault(name));
-        if (_adopted.Contains(name) && !isPlan)
+        if (_adopted.Contains(name) && !isPlan && !IsProtected(name))
             AddLedger(name);
         var (stamp, note) = (StampOf(file), Notes.GetValueOrDefault(name));
         using var merged = OpenExisting(file);
@@ -341,6 +365,23 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
         catch (Exception failure) when (failure is StateException or MergeException)
         {
             return false;
+        }
+    }
+
+    // Such a database had its marker when this run began.
+    private bool IsProtected(string name) => places.Protected.Contains(name) && !_rebuilt.Contains(name);
+
+    private long CountGames(string name)
+    {
+        try
+        {
+            using var merged = OpenExisting(name);
+            return merged.Scalar($"SELECT count(*) FROM main.{TableShape.Quote(rule.Table)}");
+        }
+        catch (StateException)
+        {
+            // It has no such table.
+            return 0;
         }
     }
 

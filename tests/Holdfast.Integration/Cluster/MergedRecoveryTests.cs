@@ -57,6 +57,22 @@ public sealed class MergedRecoveryTests : IDisposable
         await UntilMergedAsync(hub, Kept + 2);
     }
 
+    [Fact]
+    public async Task A_recreated_database_is_continued_from_its_copy_once_it_is_moved_away()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+        File.Delete(hub.At("canon", "all.db"));
+        ClusterMachine.Run("sqlite3", hub.At("canon", "all.db"), "CREATE TABLE games (id TEXT PRIMARY KEY)");
+
+        var asked = await hub.RunAsync("run", "merge");
+        Assert.Contains("all.db was deleted or recreated", asked.Output, StringComparison.Ordinal);
+        File.Delete(hub.At("canon", "all.db"));
+
+        await UntilMergedAsync(hub, Kept);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -54,14 +54,18 @@ public static class MergeProgram
         try
         {
             Merge(MergeRequest.Read(request), files, directories is [Confined], answers.Take, output, time);
-            Say(output, MergeReport.Done);
-            return 0;
+        }
+        catch (LostTargetsException lost)
+        {
+            foreach (var name in lost.Names) Say(output, new MergeReport { Merged = name, IsLost = true }.Write());
         }
         catch (Exception failure) when (failure is MergeFailedException or MergeException or StateException or FormatException)
         {
             Console.Error.WriteLine(failure.Message);
             return 1;
         }
+        Say(output, MergeReport.Done);
+        return 0;
     }
 
     private static void Merge(
@@ -79,7 +83,7 @@ public static class MergeProgram
             Tables = request.Tables,
             MayDiffer = request.MayDiffer,
         };
-        var places = MergePlaces.Hold(site.To, site.Notes) with { Source = request.Source, Store = request.Store };
+        var places = MergePlaces.Hold(site.To, site.Notes) with { Source = request.Source, Store = request.Store, Protected = request.Protected };
         if (request.Fetched is not { IsEarlier: true }) files.RemoveAll(file => !site.IsDatabase(file));
 #pragma warning disable RS0030 // merged databases get identities that were never used before
         using var merger = new DatabaseMerger(rule, places, request.IsPlan, () => Guid.NewGuid().ToString("D"), () => Say(output, CaptureAnswer.Beat));

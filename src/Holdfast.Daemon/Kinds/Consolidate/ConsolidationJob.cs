@@ -5,10 +5,10 @@ using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
+using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Kinds.Consolidate;
 
@@ -32,24 +32,33 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     {
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         var to = await run.LockDestinationAsync(cancellation);
-        var (last, notices) = (MergeRecord.Read(config, run.Job), new List<MergeReport>());
-        var recovery = RecoveryOf(run, to, notices);
+        var last = MergeRecord.Read(config, run.Job);
+        var recovery = RecoveryOf(run, to, last);
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
-        if (recovery is not null && await RecoverAsync(recovery, run.Job, last, isRecovered, cancellation) is { } obstacle)
-        {
-            // The run was recorded with the disk of the lost machine, where no later run would end its question.
-            var held = run.Record with { DestinationUuid = to.Facts.Uuid, Message = obstacle.Text };
-            return obstacle.IsQuestion ? held with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies } : held with { State = RunState.Failed };
-        }
+        var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
-        var merging = new MergeRun(config, state, stores, process, run, to, last, time) { Cluster = Cluster, Damaged = Damaged, Notices = notices, Search = search };
-        try
+        while (obstacle is null)
         {
-            var ended = await merging.RunAsync(before, cancellation);
-            RecoveredMachine.UnmarkIfResumed(config);
-            return ended;
+            var merging = new MergeRun(config, state, stores, process, run, to, last, time)
+            {
+                Cluster = Cluster,
+                Damaged = Damaged,
+                Notices = recovery?.Notices ?? [],
+                Protected = [.. recovery?.Protected ?? []],
+                Search = search,
+            };
+            try
+            {
+                var ended = await merging.RunAsync(before, cancellation);
+                RecoveredMachine.UnmarkIfResumed(config);
+                return ended;
+            }
+            catch (LostTargetsException lost) { obstacle = await recovery!.ReplaceAsync(lost.Names, cancellation); }
+            catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
         }
-        catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
+        // The run was recorded with the disk of the lost machine, where no later run would end its question.
+        var held = run.Record with { DestinationUuid = to.Facts.Uuid, Message = obstacle.Text };
+        return obstacle.IsQuestion ? held with { State = RunState.Refused, Reasons = RunReasons.NotRestored, PlanDigest = WithoutCopies } : held with { State = RunState.Failed };
     }
 
     /// <summary>Finds out of which databases the merged databases have all rows. Rows that the condition of the job rejects do not count.</summary>
@@ -94,9 +103,9 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     /// <inheritdoc/>
     public void Dispose() => _comparing.Dispose();
 
-    private MergedRecovery? RecoveryOf(JobRun run, IStore to, List<MergeReport> notices) =>
+    private MergedRecovery? RecoveryOf(JobRun run, IStore to, MergeRecord? last) =>
         Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree ? null
-            : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Notices = notices };
+            : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Protected = [.. last?.Targets ?? []] };
 
     // The merged databases lack what changed since the run before their copy.
     private CopySearch BeginSearch(JobConfig job, long? copied)
@@ -104,16 +113,6 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var interval = job.Every < TimeSpan.FromDays(1) ? job.Every.Value : TimeSpan.FromDays(1);
         var merged = DateTimeOffset.UnixEpoch.AddTicks((copied ?? 0) / TimeSpan.NanosecondsPerTick) - interval;
         return new CopySearch(CopySearch.Before(merged), time.GetUtcNow() + interval + CopySearch.Margin, []);
-    }
-
-    private async Task<MergeObstacle?> RecoverAsync(MergedRecovery recovery, JobConfig job, MergeRecord? last, bool isRecovered, CancellationToken cancellation)
-    {
-        try
-        {
-            return last is not null ? await recovery.ReplaceLostAsync(last, cancellation)
-                : MergeRecord.Exists(config, job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
-        }
-        catch (RegistryException e) { return new MergeObstacle($"other nodes may have copies of the merged databases: {e.Message}", IsQuestion: false); }
     }
 
     private static bool IsMerged(MergeReport report) => report is { Added: 0, Replaced: 0, Refused: 0, Problem: null, LeftOut: [] };

@@ -8,6 +8,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Kinds.Consolidate;
 
@@ -45,6 +46,9 @@ internal sealed partial class MergeRun(
 
     /// <summary>What became of merged databases before the run.</summary>
     public IReadOnlyList<MergeReport> Notices { get; init; } = [];
+
+    /// <summary>The merged databases that may have copies. The run throws <see cref="LostTargetsException"/> for them.</summary>
+    public IReadOnlyList<string> Protected { get; init; } = [];
 
     /// <summary>The search that follows a recovery; null if there is none.</summary>
     public CopySearch? Search { get; set; }
@@ -201,6 +205,7 @@ internal sealed partial class MergeRun(
         RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
         {
             IsPlan = _isPlan,
+            Protected = Protected,
         };
 
     /// <summary>
@@ -403,6 +408,8 @@ internal sealed partial class MergeRun(
             next is null ? null : () => next(found.FindLast(IsOfDatabase)!),
             cancellation
         );
+        if (found.Exists(report => report.IsLost))
+            throw new LostTargetsException(found.ConvertAll(report => report.Merged!));
         _reports.AddRange(found);
         _findings.AddRange(
             new MergeSummary(found)

@@ -6,6 +6,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State.Merging;
 
@@ -32,14 +33,18 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     // Such names are not shared.
     private static readonly TreePath Fetched = TreePath.From(".fetched-merged-database");
     private static readonly FilterSet TopFiles = new([FilterRule.Parse("- */", "merged databases")]);
+    private readonly HashSet<string> _lost = new(StringComparer.Ordinal);
 
     /// <summary>The modification time of the newest copy that was found; null for none.</summary>
     public long? Newest { get; private set; }
 
     public required bool IsApproved { get; init; }
 
-    /// <summary>Takes what became of each merged database.</summary>
-    public required List<MergeReport> Notices { get; init; }
+    /// <summary>The merged databases that must not be begun again: those of the last run, and the fetched ones.</summary>
+    public required HashSet<string> Protected { get; init; }
+
+    /// <summary>What became of each merged database.</summary>
+    public List<MergeReport> Notices { get; } = [];
 
     /// <summary>Fetches all that are shared as the tree, on a machine that has not merged before.</summary>
     public async Task<MergeObstacle?> BeginAsync(bool isRecovered, CancellationToken cancellation)
@@ -56,18 +61,17 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             : obstacle;
     }
 
-    /// <summary>Fetches merged databases that were deleted or recreated.</summary>
-    public async Task<MergeObstacle?> ReplaceLostAsync(MergeRecord last, CancellationToken cancellation)
+    /// <summary>Fetches merged databases that were deleted or recreated. Those without a copy are given up.</summary>
+    public async Task<MergeObstacle?> ReplaceAsync(IReadOnlyList<string> lost, CancellationToken cancellation)
     {
-        var counted = (last.Counted - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
-        var lost = new List<string>();
-        foreach (var name in last.Targets ?? [])
-        {
-            var file = await to.StatAsync(TreePath.From(name), cancellation);
-            if (file is null or { Size: 0 } || (file.Btime > counted && await IsNewAsync(to, file, cancellation)))
-                lost.Add(name);
-        }
-        return lost.Count == 0 ? null : await RunAsync(lost.Contains, mayWait: true, cancellation);
+        if (lost.FirstOrDefault(_lost.Contains) is { } again)
+            return new MergeObstacle(
+                $"{again} is deleted again and again; stop the program that does that",
+                IsQuestion: false
+            );
+        _lost.UnionWith(lost);
+        Protected.ExceptWith(lost);
+        return await RunAsync(lost.Contains, mayWait: true, cancellation);
     }
 
     private async Task<MergeObstacle?> RunAsync(
@@ -114,9 +118,16 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             foreach (var same in newest)
             {
                 if (await ContinueAsync(same.Key, same, cancellation) is { } obstacle)
-                    return new MergeObstacle(obstacle, IsQuestion: false);
+                    return obstacle;
             }
             return null;
+        }
+        catch (RegistryException e)
+        {
+            return new MergeObstacle(
+                $"other nodes may have copies of the merged databases: {e.Message}",
+                IsQuestion: false
+            );
         }
         finally
         {
@@ -126,7 +137,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     }
 
     // Returns what is in the way of the copy; null if nothing is.
-    private async Task<string?> ContinueAsync(
+    private async Task<MergeObstacle?> ContinueAsync(
         TreePath path,
         IEnumerable<HeldState> states,
         CancellationToken cancellation
@@ -138,7 +149,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         if (await merged.FirstOrDefaultAsync(cancellation) is not var (holder, _, state))
             return null;
         Newest = Math.Max(Newest ?? 0, state.Mtime);
-        var away = $"move {path}* out of {to.Facts.Location} and run this job";
+        var (name, away) = (path.ToString(), $"move {path}* out of {to.Facts.Location} and run this job");
         var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
         if (own is null && log is null)
         {
@@ -146,15 +157,36 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 (one, token) => TryFetchAsync(one.Store, one.State, token),
                 cancellation
             );
-            Notices.Add(new() { Merged = path.ToString(), Notice = Describe(fetched?.Holder, fetched?.State) });
+            if (fetched is not null)
+                Protected.Add(name);
+            Notices.Add(new() { Merged = name, Notice = Describe(fetched?.Holder, fetched?.State) });
             return null;
         }
+        var recreated =
+            $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, {away} to get that copy";
+        if (own is null)
+            return new MergeObstacle(recreated, IsQuestion: false);
         // One that the application has rebuilt without the tables of Holdfast has most of its size.
-        if (own is null || (own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
-            return $"{path} was deleted or recreated, and {holder.Name} has a copy; stop the programs that use it, {away} to get that copy";
-        return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
-            ? $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it"
-            : null;
+        if (!_lost.Contains(name) && !(own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
+            return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
+                ? new MergeObstacle(
+                    $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it",
+                    IsQuestion: false
+                )
+                : null;
+        if (!IsApproved)
+            return new MergeObstacle(
+                $"{recreated}. Approve to merge into it as it is, without the application's edits",
+                IsQuestion: true
+            );
+        Notices.Add(
+            new()
+            {
+                Merged = name,
+                Notice = $"was recreated, and is merged again; {holder.Name} keeps the earlier one as a version",
+            }
+        );
+        return null;
     }
 
     private static ValueTask<bool> HasAnyAsync(IStore to, MergedName into, CancellationToken cancellation) =>

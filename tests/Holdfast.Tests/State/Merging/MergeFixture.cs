@@ -29,6 +29,9 @@ internal sealed class MergeFixture : IDisposable
     /// <summary>Sources that are copies of deleted files.</summary>
     public string[] Deleted { get; set; } = [];
 
+    /// <summary>Merged databases that have copies.</summary>
+    public string[] Protected { get; set; } = [];
+
     public TestTime Time { get; } = new();
 
     public Dictionary<string, MergeResult> Results { get; } = new(StringComparer.Ordinal);
@@ -58,8 +61,8 @@ internal sealed class MergeFixture : IDisposable
     {
         Results.Clear();
         FailedTargets.Clear();
-        using var merger = new DatabaseMerger(Rule, new MergePlaces(To(""), Path.Combine(_directory.FullName, "notes"), null), isPlan,
-            () => string.Create(CultureInfo.InvariantCulture, $"id-{++_ids}"), Beat) { Time = Time };
+        using var merger = new DatabaseMerger(Rule, new MergePlaces(To(""), Path.Combine(_directory.FullName, "notes"), null) { Protected = Protected }, isPlan,
+            () => string.Create(CultureInfo.InvariantCulture, $"id-{++_ids}"), () => Beat()) { Time = Time };
         var names = Directory.GetFiles(From("")).Select(file => Path.GetFileName(file)!).Where(name => !name.EndsWith("-wal", StringComparison.Ordinal) && !name.EndsWith("-shm", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         var sources = (order?.Invoke(names) ?? names).Select(Source).ToList();
         merger.Begin(sources.Select(source => source.Path).ToHashSet(), Deleted.Select(TreePath.From));

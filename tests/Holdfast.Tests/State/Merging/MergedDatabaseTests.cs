@@ -845,6 +845,58 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(["real"], Query("SELECT typeof(score) FROM games"));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(Schema)]
+    [InlineData($"{Schema} INSERT INTO games (game_id) VALUES ('9')")]
+    public void One_with_copies_is_not_begun_again_after_it_was_deleted_or_recreated(string? recreated)
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        _lab.Protected = ["all.db"];
+        File.Delete(_lab.To("all.db"));
+        if (recreated is not null)
+            Merged(recreated);
+
+        Assert.Equal(["all.db"], Assert.Throws<LostTargetsException>(() => _lab.Merge()).Names);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(Schema)]
+    public void One_with_copies_is_not_begun_again_if_that_happens_during_a_run(string? recreated)
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3')");
+        _lab.Protected = ["all.db"];
+        _lab.Beat = () =>
+        {
+            _lab.Beat = () => { };
+            File.Delete(_lab.To("all.db"));
+            if (recreated is not null)
+                Merged(recreated);
+        };
+
+        Assert.Equal(0, _lab.Merge().Added);
+
+        Assert.Equal("was deleted or recreated during this run", _lab.FailedTargets["all.db"]);
+        Assert.Throws<LostTargetsException>(() => _lab.Merge());
+    }
+
+    [Fact]
+    public void One_with_copies_goes_on_after_it_was_rebuilt_with_its_games()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        _lab.Protected = ["all.db"];
+        File.Delete(_lab.To("all.db"));
+        Merged(TwoGames);
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3')");
+
+        Assert.Equal(1, _lab.Merge().Added);
+    }
+
     private static string GameOf(string name, int moves, string board) =>
         $"{Schema} INSERT INTO games VALUES ('1', '{board}', '{name}');"
         + string.Concat(
