@@ -28,12 +28,19 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
             .Nodes.Where(node => node.Name == cluster.Node)
             .SelectMany(node => node.Stores)
             .Where(store => store.Present && job.To.Contains(store.Name));
+        // The tree of a node that was removed is named by its id, or by NAME.ID.
+        string[] known =
+        [
+            .. cluster.Nodes.Select(node => node.Id),
+            .. cluster.Trees.Select(tree => CopyRuns.ParseNodeDirectory(tree.Node).Id),
+            .. CopyRuns.ReadCopies(config).Select(copy => copy.Node),
+        ];
         foreach (var store in present.Select(store => store.Name))
         {
             try
             {
                 if (!_listed.ContainsKey(store))
-                    _listed[store] = await ListAsync(store, cluster, cancellation);
+                    _listed[store] = await ListAsync(store, cancellation);
             }
             catch (StoreException e)
             {
@@ -41,11 +48,11 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
                 findings.Add(new Finding("copy-unknown", Severity.Info, TreePath.From(store), problem, null));
                 continue;
             }
+            _listed[store] = _listed[store].FindAll(copy => !known.Any(node => IsOf(copy.Node, node)));
             var shares = job.OptionsOf<ReplicateOptions>().Shares;
             findings.AddRange(
                 from copy in _listed[store]
                 where shares.Any(share => SharedData.IsCopy(share, copy.Node, copy.Tree))
-                where !cluster.Nodes.Any(node => IsOf(copy.Node, node.Id))
                 select Describe(store, $"{copy.Node}/{copy.Tree}")
             );
         }
@@ -64,26 +71,14 @@ internal sealed class UnknownCopies(HoldfastConfig config, StoreOpener stores)
             $"restore it into a share: holdfast restore {store}:{directory}/. --to DIRECTORY; then acknowledge this"
         );
 
-    private async Task<List<(string, string)>> ListAsync(
-        string name,
-        ClusterRow cluster,
-        CancellationToken cancellation
-    )
+    private async Task<List<(string, string)>> ListAsync(string name, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(name, null, writable: false, cancellation);
         var request = new ListRequest(Scope.All, TwoLevels) { OmitsMetadata = true };
-        var directories = await store
+        return await store
             .ListAsync(request, cancellation)
             .Where(entry => entry is { IsDirectory: true, Path.Depth: 2 })
             .Select(entry => (Node: entry.Path.Parent.ToString(), Tree: TreePath.Show(entry.Path.Name)))
             .ToListAsync(cancellation);
-        // The tree of a node that was removed is named by its id, or by NAME.ID.
-        string[] known =
-        [
-            .. cluster.Nodes.Select(node => node.Id),
-            .. cluster.Trees.Select(tree => CopyRuns.ParseNodeDirectory(tree.Node).Id),
-            .. CopyRuns.ReadCopies(config).Select(copy => copy.Node),
-        ];
-        return directories.FindAll(copy => !known.Any(node => IsOf(copy.Node, node)));
     }
 }
