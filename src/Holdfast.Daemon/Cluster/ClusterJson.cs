@@ -21,6 +21,7 @@ namespace Holdfast.Daemon.Cluster;
 [JsonSerializable(typeof(ChangesAnswer))]
 [JsonSerializable(typeof(ArchivedAmount))]
 [JsonSerializable(typeof(IReadOnlyList<string>))]
+[JsonSerializable(typeof(IReadOnlyList<TreePath>))]
 [JsonSerializable(typeof(NodeFile))]
 internal sealed partial class ClusterJson : JsonSerializerContext;
 

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster;
 
@@ -43,6 +44,10 @@ internal interface IPeerNetwork : IAsyncDisposable
     /// <summary>Asks a holder for <see cref="ISharedTrees.FindChecked"/>; null if it is away, or has an earlier version.</summary>
     ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation);
 
+    /// <summary>Asks a holder for <see cref="ISharedTree.ListDeletedAsync"/>; none if it has an earlier version.</summary>
+    /// <exception cref="StoreException">The node cannot be reached.</exception>
+    ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(string node, TreeId tree, CancellationToken cancellation);
+
     /// <summary>Asks the node of a tree how much was archived from it lately; nothing if it cannot say.</summary>
     ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation);
 }
@@ -54,4 +59,7 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 {
     /// <summary>Why a coordinator refused; null when none answered.</summary>
     public RegistryRefusal? Refusal { get; init; }
+
+    /// <summary>Whether the node has no such route or tree.</summary>
+    public bool IsMissing { get; init; }
 }

@@ -33,6 +33,9 @@ internal interface ISharedTree
 
     /// <summary>How much was archived from the tree lately: these files are not lost.</summary>
     ValueTask<ArchivedAmount> ArchivedAsync(TimeSpan within, CancellationToken cancellation) => ValueTask.FromResult(ArchivedAmount.None);
+
+    /// <summary>The entries that a copy keeps although its origin has deleted them.</summary>
+    ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(CancellationToken cancellation) => new([]);
 }
 
 /// <summary>Files that were moved to an archive.</summary>

@@ -1,7 +1,6 @@
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Cluster.Identity;
-using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;

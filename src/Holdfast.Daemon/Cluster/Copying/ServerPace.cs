@@ -20,16 +20,11 @@ internal sealed class ServerPace(TimeProvider time)
     public bool IsOriginGone => time.GetElapsedTime(_heard) >= Rest;
 
     /// <summary>Waits until the next update is due.</summary>
-    /// <param name="isEphemeral">Whether the origin may vanish at any time.</param>
+    /// <param name="isPrompt">Whether the origin may vanish at any time, or has edits of merged databases.</param>
     /// <param name="hasOthers">Whether another copy of the tree takes its changes.</param>
     /// <param name="isUrgent">Whether the origin is about to vanish.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public Task WaitAsync(
-        bool isEphemeral,
-        Func<bool> hasOthers,
-        Func<bool> isUrgent,
-        CancellationToken cancellation
-    ) =>
+    public Task WaitAsync(bool isPrompt, Func<bool> hasOthers, Func<bool> isUrgent, CancellationToken cancellation) =>
         PeriodicTask.PollAsync(
             Look,
             time,
@@ -38,7 +33,7 @@ internal sealed class ServerPace(TimeProvider time)
                     _inARow == 0
                         || isUrgent()
                         || time.GetElapsedTime(_replaced)
-                            >= new Backoff(First, Longest(isEphemeral, hasOthers())).After(_inARow)
+                            >= new Backoff(First, Longest(isPrompt, hasOthers())).After(_inARow)
                 ),
             cancellation
         );
@@ -56,8 +51,8 @@ internal sealed class ServerPace(TimeProvider time)
     public void OriginAnswered() => _heard = time.GetTimestamp();
 
     // The fewer losses it takes to lose a change, the sooner it is sent. A copy that is five minutes behind is reported.
-    private static TimeSpan Longest(bool isEphemeral, bool hasOthers) =>
-        (isEphemeral, hasOthers) switch
+    private static TimeSpan Longest(bool isPrompt, bool hasOthers) =>
+        (isPrompt, hasOthers) switch
         {
             (true, false) => First,
             (true, true) => TimeSpan.FromSeconds(20),

@@ -139,6 +139,25 @@ internal sealed partial class TreeCopier
         }
     }
 
+    /// <summary>Copies the files that another copy keeps although the origin has deleted them.</summary>
+    /// <returns>The entries that the following update must not see, so that it records them as deleted.</returns>
+    private async Task<HashSet<TreePath>> TakeDeletedAsync(
+        string node,
+        HeldCopy copy,
+        Func<CancellationToken, ValueTask<IStore>> open,
+        CancellationToken cancellation
+    )
+    {
+        var deleted = (await services.Network.ListDeletedAsync(node, _tree, cancellation)).ToHashSet();
+        var newer = deleted.Count == 0 ? [] : await FindNewerAsync(copy, open, long.MinValue, cancellation);
+        newer.RemoveAll(item => !deleted.Contains(item.Path));
+        if (newer.Count == 0 || await TakeAsync(copy, open, newer, cancellation) is { State: RunState.Succeeded })
+            return deleted;
+        // The update tries them again, and reports those that fail as missing.
+        deleted.ExceptWith(newer.SelectMany(item => item.Path.AndAbove()));
+        return deleted;
+    }
+
     private async Task<(bool HasTaken, string? Problem)> TakeNewerAsync(
         Func<CancellationToken, ValueTask<IStore>> open,
         TreePosition other,

@@ -195,7 +195,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
             return DescribeMissing(null);
         }
         if (_pace is not null)
-            await _pace.WaitAsync(IsEphemeral, HasWorkingOther, () => Urgency() == CopySlots.Leaving || _isGone, waiting);
+            await _pace.WaitAsync(IsEphemeral || (HostTree.IsMerged(_tree.Share) && !HasWorkingOther()), HasWorkingOther, () => Urgency() == CopySlots.Leaving || _isGone, waiting);
 
         using var first = Position is null && Urgency() != CopySlots.Leaving ? await services.FirstSlots.EnterAsync(Urgency(), waiting) : null;
         using var turn = await _turn.EnterAsync(0, waiting);
@@ -249,6 +249,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         var bytes = isFirst ? await services.Runs.MeasureAsync(copy, cancellation) : copy.Bytes;
         copy = copy with { HasMore = true, Content = CopyContent.Add(copy.Content ?? "", changes.Position.Session, changes.Position.Generation, isOrigin), Bytes = bytes };
         services.Copies.Note(_copy = copy);
+        var deleted = isOrigin ? [] : await TakeDeletedAsync(node, copy, token => open(copy, token), cancellation);
         var run = await RunAsync(scope);
         if (run.State == RunState.Failed) services.Copies.Doubt(copy.Place.Name);
         if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? $"run {run.Id} ended as {run.State.ToString().ToLowerInvariant()}";
@@ -282,7 +283,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         services.Changed();
         return DescribeMissing(run.State == RunState.Partial ? run.Message ?? SomeFiles : null);
 
-        Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, Rule, source, token => open(copy, token), names, progress => services.Copies.Follow(copy, progress),
+        Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, Rule, source, async token => TreeStore.Without(await open(copy, token), deleted), names, progress => services.Copies.Follow(copy, progress),
             (store, token) => services.Room.OfferAsync(copy, store, token), cancellation);
     }
 

@@ -4,14 +4,16 @@ namespace Holdfast.Daemon.Cluster.Peers;
 
 /// <summary>
 /// Finds a coordinator that was recovered at another address. It announces the address to the holders that do not
-/// report, and nodes that no coordinator answers ask these.
+/// report, and nodes that no coordinator answers ask these. They also tell a coordinator that it was replaced.
 /// </summary>
 /// <param name="self">The id of this node.</param>
 /// <param name="exchange">Sends addresses to a holder, and returns those that it has; null if it does not answer.</param>
+/// <param name="askRegistry">Asks a holder which registry it follows; null if it does not answer.</param>
 /// <param name="time">The clock.</param>
 internal sealed class MovedCoordinators(
     string self,
     Func<string, IReadOnlyList<string>, Task<IReadOnlyList<string>?>> exchange,
+    Func<string, Task<RegistryVersion?>> askRegistry,
     TimeProvider time
 )
 {
@@ -24,12 +26,21 @@ internal sealed class MovedCoordinators(
     /// <summary>The last search.</summary>
     public Task Asking { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Tells the silent holders where this coordinator is.</summary>
+    /// <summary>A registry of a later epoch that a silent holder follows; null if none is known.</summary>
+    public RegistryVersion? Successor { get; private set; }
+
+    /// <summary>Tells the silent holders where this coordinator is, unless they follow its successor.</summary>
     public Task AnnounceAsync(ClusterState view, IReadOnlyList<string> addresses) =>
         Task.WhenAll(
-            from node in HoldersIn(view)
-            where addresses.Count > 0 && !(time.GetUtcNow() - node.Seen <= Patience.Present)
-            select exchange(node.Id, addresses)
+            HoldersIn(view)
+                .Where(node => !(time.GetUtcNow() - node.Seen <= Patience.Present))
+                .Select(async node =>
+                {
+                    if (await askRegistry(node.Id) is { } followed && followed.Epoch > view.Registry.Epoch)
+                        Successor = followed;
+                    else if (addresses.Count > 0)
+                        await exchange(node.Id, addresses);
+                })
         );
 
     /// <summary>Begins to ask the holders, unless they were just asked.</summary>

@@ -43,6 +43,7 @@ internal sealed class PeerNetwork : IPeerNetwork
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ListingPatience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RenewalEvery = TimeSpan.FromHours(6);
     private readonly ClusterIdentity _identity;
     private readonly PeerNetworkOptions _options;
@@ -68,7 +69,7 @@ internal sealed class PeerNetwork : IPeerNetwork
         _connections = new PeerConnections(_directory, dialer, options.Log, options.Time);
         _dialer = new ReverseDialer(identity, _directory, dialer, Reverse, options.Log, options.Time, options.Random);
         _open = new OpenTrees(options.Trees, options.Time);
-        _moved = new MovedCoordinators(identity.Id, ExchangeAddressesAsync, options.Time);
+        _moved = new MovedCoordinators(identity.Id, ExchangeAddressesAsync, AskRegistryAsync, options.Time);
         _routes = new PeerRoutes(identity, _open, options.Trees, options.Coordinator, _connections, _moved);
     }
 
@@ -132,6 +133,7 @@ internal sealed class PeerNetwork : IPeerNetwork
     public async ValueTask<ClusterState> ReportAsync(NodeReport report, CancellationToken cancellation)
     {
         if (report.Addresses.Count == 0) report = report with { Addresses = Addresses };
+        if (_moved.Successor is { } later && later.Epoch > (report.Registry?.Epoch ?? 0)) report = report with { Registry = later };
         try { return await OwnOrOtherAsync(async own => Newest(report, await own.ReportAsync(report, cancellation)), () => ReportToOthersAsync(report, cancellation)); }
         finally { await RenewAsync(cancellation); }
     }
@@ -173,17 +175,20 @@ internal sealed class PeerNetwork : IPeerNetwork
     /// <inheritdoc/>
     public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
     {
-        StoreException Failed(string cause, Exception? inner = null) => new($"{tree.Share} of {_directory.NameOf(tree.Node)}", TreePath.Root, StoreFault.Unavailable, cause, inner);
-        if (node == _identity.Id) return await (_options.Trees.Find(tree) ?? throw Failed("this node does not have the tree")).ChangesAsync(after, patience, cancellation);
+        if (node == _identity.Id) return await FindOwn(tree).ChangesAsync(after, patience, cancellation);
         var position = after is null ? "" : FormattableString.Invariant($"after={Uri.EscapeDataString(after.Session)}&generation={after.Generation}&");
         var request = new HttpRequestMessage(HttpMethod.Get, FormattableString.Invariant($"{AddressOf(tree)}/changes?{position}patience={(long)patience.TotalMilliseconds}"));
-        try
-        {
-            var answer = await SendAsync(node, request, ClusterJson.Default.ChangesAnswer, patience + Patience, cancellation);
-            return new TreeChanges(answer.Position, answer.Items is null ? Scope.All : Scope.Of(answer.Items)) { IsOfCopy = answer.IsOfCopy };
-        }
-        catch (Exception e) when (IsOfConnection(e, cancellation)) { throw Failed($"{_directory.NameOf(node)} cannot be reached: {e.Message}", e); }
-        catch (PeerException e) { throw Failed(e.Message, e); }
+        var answer = await AskAboutAsync(node, tree, request, ClusterJson.Default.ChangesAnswer, patience + Patience, cancellation);
+        return new TreeChanges(answer.Position, answer.Items is null ? Scope.All : Scope.Of(answer.Items)) { IsOfCopy = answer.IsOfCopy };
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(string node, TreeId tree, CancellationToken cancellation)
+    {
+        if (node == _identity.Id) return await FindOwn(tree).ListDeletedAsync(cancellation);
+        var request = new HttpRequestMessage(HttpMethod.Get, $"{AddressOf(tree)}/deleted");
+        try { return await AskAboutAsync(node, tree, request, ClusterJson.Default.IReadOnlyListTreePath, ListingPatience, cancellation); }
+        catch (StoreException e) when (e.InnerException is PeerException { IsMissing: true }) { return []; }
     }
 
     /// <inheritdoc/>
@@ -272,11 +277,20 @@ internal sealed class PeerNetwork : IPeerNetwork
         }
     }
 
-    private async Task<IReadOnlyList<string>?> ExchangeAddressesAsync(string node, IReadOnlyList<string> addresses)
+    private Task<IReadOnlyList<string>?> ExchangeAddressesAsync(string node, IReadOnlyList<string> addresses)
+    {
+        var type = ClusterJson.Default.IReadOnlyListString;
+        return TryAskAsync(node, Post("coordinator", JsonSerializer.SerializeToUtf8Bytes(addresses, type)), type);
+    }
+
+    private Task<RegistryVersion?> AskRegistryAsync(string node) =>
+        TryAskAsync(node, new HttpRequestMessage(HttpMethod.Get, $"{PeerConnections.Root}/registry"), ClusterJson.Default.RegistryVersion);
+
+    private async Task<T?> TryAskAsync<T>(string node, HttpRequestMessage request, JsonTypeInfo<T> type) where T : class
     {
         if (_end.IsCancellationRequested) return null;
-        var (type, end) = (ClusterJson.Default.IReadOnlyListString, _end.Token);
-        try { return await SendAsync(node, Post("coordinator", JsonSerializer.SerializeToUtf8Bytes(addresses, type)), type, Patience, end); }
+        var end = _end.Token;
+        try { return await SendAsync(node, request, type, Patience, end); }
         // It is away, or has an earlier version.
         catch (Exception e) when (e is PeerException or OperationCanceledException || IsOfConnection(e, end)) { return null; }
     }
@@ -317,6 +331,18 @@ internal sealed class PeerNetwork : IPeerNetwork
     private static HttpRequestMessage Post(string route, byte[] body) =>
         new(HttpMethod.Post, $"{PeerConnections.Root}/{route}") { Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } } };
 
+    private ISharedTree FindOwn(TreeId tree) => _options.Trees.Find(tree) ?? throw Unavailable(tree, "this node does not have the tree");
+
+    private StoreException Unavailable(TreeId tree, string cause, Exception? inner = null) =>
+        new($"{tree.Share} of {_directory.NameOf(tree.Node)}", TreePath.Root, StoreFault.Unavailable, cause, inner);
+
+    private async Task<T> AskAboutAsync<T>(string node, TreeId tree, HttpRequestMessage request, JsonTypeInfo<T> type, TimeSpan patience, CancellationToken cancellation) where T : class
+    {
+        try { return await SendAsync(node, request, type, patience, cancellation); }
+        catch (Exception e) when (IsOfConnection(e, cancellation)) { throw Unavailable(tree, $"{_directory.NameOf(node)} cannot be reached: {e.Message}", e); }
+        catch (PeerException e) { throw Unavailable(tree, e.Message, e); }
+    }
+
     private async Task<T> SendAsync<T>(string node, HttpRequestMessage request, JsonTypeInfo<T> type, TimeSpan patience, CancellationToken cancellation) where T : class =>
         JsonSerializer.Deserialize(await SendAsync(node, request, patience, cancellation), type) ?? throw new JsonException("the answer is empty");
 
@@ -328,7 +354,7 @@ internal sealed class PeerNetwork : IPeerNetwork
         var body = await response.Content.ReadAsByteArrayAsync(both.Token);
         if (response.IsSuccessStatusCode) return body;
         var refusal = response.Headers.TryGetValues(PeerGate.Refusal, out var values) && Enum.TryParse<RegistryRefusal>(values.First(), out var reason) ? reason : default(RegistryRefusal?);
-        throw new PeerException(response.StatusCode == HttpStatusCode.Conflict ? "the tree cannot be read there now" : TreePath.Show(body.AsSpan(0, Math.Min(body.Length, 4096)))) { Refusal = refusal };
+        throw new PeerException(response.StatusCode == HttpStatusCode.Conflict ? "the tree cannot be read there now" : TreePath.Show(body.AsSpan(0, Math.Min(body.Length, 4096)))) { Refusal = refusal, IsMissing = response.StatusCode == HttpStatusCode.NotFound };
     }
 
     // A coordinator says whether it is time: this machine's clock may be wrong.

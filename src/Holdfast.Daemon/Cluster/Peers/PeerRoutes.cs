@@ -43,6 +43,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         api.MapPost("/parts/report", Answer(ReportPartAsync)).WithMetadata(new PeerAccess(NodeRole.Source, Small, true));
         api.MapPost("/renew", Answer(RenewAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small, true));
         api.MapPost("/coordinator", Answer(ExchangeAddressesAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small, AdmitsUnknown: true));
+        api.MapGet("/registry", Answer(TellRegistryAsync)).WithMetadata(new PeerAccess(NodeRole.Coordinator, Small));
         api.MapPost("/reverse", Answer(ReverseAsync)).WithMetadata(new PeerAccess(NodeRole.Ephemeral, Small));
         var tree = api.MapGroup("/trees/{node}/{share}");
         tree.MapPost("/facts", Tree((context, lease) => WriteAsync(context, TreeServer.Facts(lease.Store)))).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
@@ -52,6 +53,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         tree.MapPost("/changes-of-content", Tree((context, lease) => SendAsync(context, lease, true))).WithMetadata(new PeerAccess(NodeRole.Storage, null));
         tree.MapGet("/changes", Answer(ChangesAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
         tree.MapPost("/check", Answer(CheckAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
+        tree.MapGet("/deleted", Answer(ListDeletedAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
         tree.MapGet("/archived", Answer(TellArchivedAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
     }
 
@@ -131,6 +133,9 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         await WriteAsync(context, moved.Addresses, ClusterJson.Default.IReadOnlyListString);
     }
 
+    private Task TellRegistryAsync(HttpContext context) =>
+        WriteAsync(context, identity.View?.Registry ?? throw new PeerRefusedException(404, "no coordinator has answered this node yet"), ClusterJson.Default.RegistryVersion);
+
     private async Task ReverseAsync(HttpContext context)
     {
         if (context.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade || context.Request.Headers.Upgrade != ReverseDialer.Protocol)
@@ -181,6 +186,9 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         var within = TimeSpan.FromMilliseconds(Number(context.Request.Query["within"]));
         return WriteAsync(context, trees.FindChecked(TreeOf(context), within), ClusterJson.Default.IReadOnlyListString);
     }
+
+    private async Task ListDeletedAsync(HttpContext context) =>
+        await WriteAsync(context, await Find(context).ListDeletedAsync(context.RequestAborted), ClusterJson.Default.IReadOnlyListTreePath);
 
     private async Task TellArchivedAsync(HttpContext context) =>
         await WriteAsync(context, await Find(context).ArchivedAsync(TimeSpan.FromMilliseconds(Number(context.Request.Query["within"])), context.RequestAborted), ClusterJson.Default.ArchivedAmount);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;

@@ -32,7 +32,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
             return FindCopy(whole) is { } copy ? new StaticTree(async token => new FileStates(await inspector.OpenAsync(copy, token), state.Versions)) : null;
         // Of a host that it no longer reads, this node may have the only copy.
         if (tree.Node == node && Shared.FirstOrDefault(shared => shared.Name == tree.Share) is { } own) return own;
-        return FindCopy(tree) is { } held ? new HeldTree(held, copies, inspector, time) : null;
+        return FindCopy(tree) is { } held ? new HeldTree(held, copies, inspector, state.Baselines, time) : null;
     }
 
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
     private static bool IsWhole(HeldCopy copy) => copy is { Missing.Count: 0, Lost.Count: 0 };
 
     /// <summary>A copy of another node's tree.</summary>
-    private sealed class HeldTree(HeldCopy copy, TreeCopies copies, CopyInspector inspector, TimeProvider time) : ISharedTree
+    private sealed class HeldTree(HeldCopy copy, TreeCopies copies, CopyInspector inspector, IBaselines baselines, TimeProvider time) : ISharedTree
     {
         // The reader would take what is left of a damaged copy for the whole tree.
         public async ValueTask<IStore> OpenAsync(CancellationToken cancellation)
@@ -64,10 +64,12 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
                 throw new StoreException(copy.Place.Name, TreePath.Root, StoreFault.Unavailable, "files of this copy are missing or being replaced");
             }
 
-            var (store, hidden) = (await inspector.OpenAsync(copy, cancellation), lost.ToHashSet());
-            return hidden.Count == 0 ? store
-                : new TreeStore(store, new SharePart(1, 1), FilterSet.Empty) { Selects = path => !hidden.Contains(path) };
+            return TreeStore.Without(await inspector.OpenAsync(copy, cancellation), lost.ToHashSet());
         }
+
+        public async ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(CancellationToken cancellation) =>
+            await inspector.FindPairAsync(copy, cancellation) is not { } pair ? []
+                : await baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.GoneAt != 0).Select(row => row.Path).ToListAsync(cancellation);
 
         // What is copied from a copy that lacks files must not pass for the whole tree.
         private static TreePosition PositionOf(HeldCopy copy) => IsWhole(copy) ? copy.Position!

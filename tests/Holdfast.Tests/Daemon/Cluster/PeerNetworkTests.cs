@@ -161,6 +161,22 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    public async Task A_coordinator_that_returns_learns_from_a_holder_that_it_was_replaced()
+    {
+        await using var cluster = await TestCluster.StartAsync(Cancellation);
+        var holder = await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
+        var successor = new RegistryVersion(2, "recovered", 1);
+        holder.Network.Update(cluster.View with { Registry = successor });
+        var report = new NodeReport { Node = cluster.First.Identity.Id, Session = "s", Number = 1 };
+
+        await cluster.First.Network.ReportAsync(report, Cancellation);
+        await cluster.First.Network.Searching;
+        await cluster.First.Network.ReportAsync(report, Cancellation);
+
+        Assert.Equal(successor, cluster.LastReport!.Registry);
+    }
+
+    [Fact]
     public async Task Holders_go_on_reading_while_no_coordinator_answers()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);

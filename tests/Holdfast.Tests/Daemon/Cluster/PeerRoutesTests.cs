@@ -27,6 +27,7 @@ public sealed class PeerRoutesTests
         ["POST /peer/v1/parts/report"] = ("401", "403", "in", "in", "in"),
         ["POST /peer/v1/renew"] = ("401", "in", "in", "in", "in"),
         ["POST /peer/v1/coordinator"] = ("401", "in", "in", "in", "in"),
+        ["GET /peer/v1/registry"] = ("401", "403", "403", "403", "in"),
         ["POST /peer/v1/reverse"] = ("401", "in", "in", "in", "in"),
         [$"POST {Tree}/facts"] = ("401", "403", "403", "in", "in"),
         [$"POST {Tree}/entry"] = ("401", "403", "403", "in", "in"),
@@ -35,6 +36,7 @@ public sealed class PeerRoutesTests
         [$"POST {Tree}/changes-of-content"] = ("401", "403", "403", "in", "in"),
         [$"GET {Tree}/changes"] = ("401", "403", "403", "in", "in"),
         [$"POST {Tree}/check"] = ("401", "403", "403", "in", "in"),
+        [$"GET {Tree}/deleted"] = ("401", "403", "403", "in", "in"),
         [$"GET {Tree}/archived"] = ("401", "403", "403", "in", "in"),
     };
 

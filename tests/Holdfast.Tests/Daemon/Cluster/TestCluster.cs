@@ -44,6 +44,9 @@ internal sealed class TestCluster : ICoordinator, IAsyncDisposable
         Revoked = [.. _nodes.Values.Where(node => node.State == NodeState.Revoked).Select(node => node.Id)],
     };
 
+    /// <summary>The last report that the registry took.</summary>
+    public NodeReport? LastReport { get; private set; }
+
     /// <summary>Lines that nodes logged.</summary>
     public ConcurrentQueue<string> Log { get; } = new();
 
@@ -128,6 +131,7 @@ internal sealed class TestCluster : ICoordinator, IAsyncDisposable
     public ValueTask<ClusterState> ReportAsync(NodeReport report, CancellationToken cancellation)
     {
         if (!_nodes.TryGetValue(report.Node, out var node)) throw new RegistryException("the node is not known", RegistryRefusal.UnknownNode);
+        LastReport = report;
         _nodes[report.Node] = node with { Addresses = report.Addresses, IsHeard = true };
         return ValueTask.FromResult(View);
     }

@@ -276,6 +276,8 @@ public sealed class CopyDropperTests : IAsyncDisposable
         public ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
+        public ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(string node, TreeId tree, CancellationToken cancellation) => throw new NotSupportedException();
+
         public ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation) => throw new NotSupportedException();
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;

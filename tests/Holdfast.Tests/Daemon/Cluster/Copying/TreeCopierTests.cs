@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Stores.Local;
 using Holdfast.Daemon.Cluster;
 using Holdfast.Daemon.Cluster.Copying;
+using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -143,6 +144,32 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.True(ever is [{ Closed: not null, Finding.Severity: Severity.Info }]);
         await end.CancelAsync();
         await copying;
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_copy_has_its_deleted_files_and_knows_that_they_are_deleted()
+    {
+        foreach (var name in new[] { "early", "late", "stays" }) Write("held", name, minute: 1, name);
+        var network = new Network(In("games")) { Holder = (In("held"), new TreePosition("session", 1)), Deleted = ["early"] };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copying = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["holder"]), Services(network, new Lines())).RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.All is [{ Session: not null }], "the first copy");
+        Assert.Equal(["early"], await ListDeletedAsync());
+
+        Write("held", "last content", minute: 2, "late");
+        (network.Deleted, network.Holder) = (["early", "late"], (In("held"), new TreePosition("session", 2)));
+        await AdvanceUntilAsync(() => Copies.All is [{ Generation: 2 }], "the update");
+        await end.CancelAsync();
+        await copying;
+
+        Assert.Equal(["early", "late"], await ListDeletedAsync());
+        Assert.Equal(["early", "last content", "stays"], Directory.GetFiles(In("copies/n1/games")).Order(StringComparer.Ordinal).Select(File.ReadAllText));
+
+        async Task<IEnumerable<string>> ListDeletedAsync()
+        {
+            var held = new NodeTrees("self", [], Copies, Inspector, State, Time).Find(new TreeId("n1", "games"))!;
+            return (await held.ListDeletedAsync(Cancellation)).Select(path => path.ToString());
+        }
     }
 
     [Fact]
@@ -465,6 +492,9 @@ public sealed class TreeCopierTests : CopyFixture
         /// <summary>The copy that the node "holder" has, if it is not the same directory.</summary>
         public (string Directory, TreePosition Position)? Holder { get; set; }
 
+        /// <summary>The files that the holder keeps although they were deleted.</summary>
+        public string[] Deleted { get; set; } = [];
+
         /// <summary>The earlier copy that the last reading had.</summary>
         public IStore? Basis { get; private set; }
 
@@ -489,6 +519,8 @@ public sealed class TreeCopierTests : CopyFixture
 
         public ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation) =>
             throw new NotSupportedException();
+
+        public ValueTask<IReadOnlyList<TreePath>> ListDeletedAsync(string node, TreeId tree, CancellationToken cancellation) => new([.. Deleted.Select(TreePath.From)]);
 
         public ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation) => ValueTask.FromResult(ArchivedAmount.None);
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Holdfast.Daemon.Cluster.Trees;
+using Holdfast.Daemon.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Tests.Daemon.Cluster.Trees;

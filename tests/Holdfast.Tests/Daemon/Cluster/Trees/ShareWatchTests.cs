@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Stores.Memory;
+using Holdfast.Daemon.Cluster;
 using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;

@@ -3,7 +3,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Cluster.Trees;
+namespace Holdfast.Daemon.Cluster;
 
 /// <summary>Shows what a tree has of its shared store, for reading alone.</summary>
 /// <param name="inner">The store; disposed with this one.</param>
@@ -12,13 +12,17 @@ namespace Holdfast.Daemon.Cluster.Trees;
 internal sealed class TreeStore(IStore inner, SharePart part, FilterSet filters) : ReadOnlyWrapper(inner)
 {
     /// <inheritdoc/>
-    public override StoreFacts Facts { get; } = inner.Facts with { IsPart = part.Count > 1 };
+    public override StoreFacts Facts { get; } = inner.Facts with { IsPart = inner.Facts.IsPart || part.Count > 1 };
 
     /// <summary>Which paths it has, besides the filters; null for all.</summary>
     public Func<TreePath, bool>? Selects { get; init; }
 
     /// <summary>Whether listings leave out directories without files.</summary>
     public bool HidesEmptyDirectories { get; init; }
+
+    /// <summary>Hides some paths of a store.</summary>
+    public static IStore Without(IStore store, IReadOnlySet<TreePath> hidden) =>
+        hidden.Count == 0 ? store : new TreeStore(store, new SharePart(1, 1), FilterSet.Empty) { Selects = path => !hidden.Contains(path) };
 
     /// <inheritdoc/>
     public override async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)

@@ -2,7 +2,7 @@ using Holdfast.Adapters.Captures;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Cluster.Trees;
+namespace Holdfast.Daemon.Cluster;
 
 /// <summary>
 /// Maps paths to the parts of a share. For a given number of parts the result must never change, because everything would be copied again.
