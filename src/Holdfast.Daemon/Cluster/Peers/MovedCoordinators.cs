@@ -18,6 +18,7 @@ internal sealed class MovedCoordinators(
 )
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(15);
+    private readonly DateTimeOffset _started = time.GetUtcNow();
     private long? _asked;
 
     /// <summary>The addresses that were last announced to this node, or to a holder that it asked.</summary>
@@ -33,7 +34,7 @@ internal sealed class MovedCoordinators(
     public Task AnnounceAsync(ClusterState view, IReadOnlyList<string> addresses) =>
         Task.WhenAll(
             HoldersIn(view)
-                .Where(node => !(time.GetUtcNow() - node.Seen <= Patience.Present))
+                .Where(node => !(node.Seen >= _started && time.GetUtcNow() - node.Seen <= Patience.Present))
                 .Select(async node =>
                 {
                     if (await askRegistry(node.Id) is { } followed && followed.Epoch > view.Registry.Epoch)
