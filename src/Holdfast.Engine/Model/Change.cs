@@ -68,6 +68,9 @@ public sealed record Change
     /// <summary>Its hard links in the destination, as far as this job made them.</summary>
     public HardLinkState HardLinks { get; init; }
 
+    /// <summary>Whether its copy has several names, and a status time that none of their records has.</summary>
+    public bool IsLinkedCopyTouched { get; init; }
+
     /// <summary>Whether an ACL of the destination is removed even if this job did not put it there.</summary>
     public bool ReplacesAcl { get; init; }
 

@@ -92,12 +92,13 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     // A new hard link changes the status time of the file, which all its names share.
     private bool ReadsDestination(Change change) =>
-        change is { DestinationState: SideState.Suspect or SideState.Metadata, Destination: { IsFile: true, Links: 1 } }
+        change is { DestinationState: SideState.Suspect or SideState.Metadata, Destination.IsFile: true }
+        && (change.Destination.Links == 1 || change.IsLinkedCopyTouched)
         && change.Baseline is { Kind: EntryKind.File, Hash: not null } row
         && (IsRemote(request.Destination)
             // Before it becomes a version: a server can complete the upload of a killed run late.
             ? change.SourceState != SideState.Same && !row.IsDamaged && row.GoneAt == 0 && row.Destination.Inode != change.Destination.Inode
-            : row.Links == 1 && (row.IsDamaged || Differ.IsOther(row.Destination, change.Destination)));
+            : row.IsDamaged || Differ.IsOther(row.Destination, change.Destination));
 
     private async ValueTask<(Change Change, long Bytes)> ReadAsync(Change change, CancellationToken cancellation)
     {

@@ -13,8 +13,8 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
 
     private const ulong Gone = 0, NoFile = ulong.MaxValue;
 
-    // By the number of a file in the destination: the numbers of the source's files that have its names now, and how many names it has.
-    private readonly Dictionary<ulong, (HashSet<ulong> Files, int Names)> _linked = [];
+    // By the number of a file in the destination: the numbers of the source's files that have its names now, how many names it has, and their recorded status times.
+    private readonly Dictionary<ulong, (HashSet<ulong> Files, int Names, HashSet<long> Ctimes)> _linked = [];
 
     // Files of the destination whose other names were looked for by FollowAsync.
     private readonly HashSet<ulong> _followed = [];
@@ -80,10 +80,12 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         {
             if (_linked.Count == MaxKept) _linked.Clear();
             var names = (await state.Baselines.NamesAsync(pair, row.Source.Inode, cancellation)).Where(name => name.Destination.Inode == copy.Inode).ToArray();
-            linked = ([], names.Length);
+            linked = ([], names.Length, [.. names.Select(name => name.Destination.Ctime)]);
             foreach (var name in names) linked.Files.Add(await request.Source!.LookAsync(name.Path, cancellation) is { } found ? Number(found) : Gone);
             _linked[copy.Inode] = linked;
         }
+        // Adding a name changes the status time, and only the record of that name has the new one.
+        change = change with { IsLinkedCopyTouched = copy.Links == linked.Names && !linked.Ctimes.Contains(copy.Ctime) };
         var hasOthers = linked.Files.Any(file => file != Gone && file != Number(source));
         // A file that still has as many names has lost none: what is gone was renamed.
         // The copy under that name may stay all the same, and snapshots need it with its metadata.
