@@ -41,6 +41,9 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             connection => connection.Prepare("SELECT coalesce(sum(coalesce(u.size, b.size)), 0) FROM baseline b LEFT JOIN baseline_updates u USING (leg, key) WHERE b.leg = ?1 AND b.kind = 1").Bind(1, pair.Id).First(),
             cancellation);
 
+    public ValueTask<long> CountGoneAsync(SyncPair pair, CancellationToken cancellation) =>
+        reader.RunAsync(connection => connection.Prepare("SELECT count(*) FROM baseline WHERE leg = ?1 AND gone_unix > 0").Bind(1, pair.Id).First(), cancellation);
+
     public ValueTask<GoneFiles?> GoneAsync(SyncPair pair, DateTimeOffset since, CancellationToken cancellation) =>
         reader.RunAsync<GoneFiles?>(
             connection =>

@@ -72,6 +72,9 @@ public interface IBaselines
     /// <summary>Total size of all recorded files.</summary>
     ValueTask<long> BytesAsync(SyncPair pair, CancellationToken cancellation);
 
+    /// <summary>Counts the entries that the destination keeps although the source has deleted them.</summary>
+    ValueTask<long> CountGoneAsync(SyncPair pair, CancellationToken cancellation);
+
     /// <summary>Counts the files that were found deleted from the source since a moment, and those that it still has; null if none were deleted.</summary>
     ValueTask<GoneFiles?> GoneAsync(SyncPair pair, DateTimeOffset since, CancellationToken cancellation);
 

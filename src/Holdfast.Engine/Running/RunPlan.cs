@@ -161,12 +161,16 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var present = removesMuch && request.ExpiresDeleted && pair is not null
             ? await state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) : null;
         var packed = request.Source is { } source ? await _stored.Packed.CountAsync(source, cancellation) : default;
+        var removedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Questions.Together, cancellation) : 0;
+        // Deleted files that a backup keeps make a mass change no smaller.
+        var kept = request is { KeepsVersions: true, EmptiesSource: false } && pair is not null && pending.Replaces + _streamed.ToTally().Replaces + vanished.Files > 0
+            ? Math.Max(await state.Baselines.CountGoneAsync(pair, cancellation) - removedBefore, 0) : 0;
         var facts = new PlanFacts
         {
             Tally = PlanSum.Whole(PlanSum.Total(pending, _streamed.ToTally())) with { Entries = counts.DestinationEntries, Failed = _builder.Missed.Failed, Changed = _builder.Missed.Changed },
             NewBytes = sum.NewBytes,
             NewFiles = sum.NewFiles,
-            DestinationEntries = EntriesOf(counts.DestinationEntries),
+            DestinationEntries = EntriesOf(counts.DestinationEntries, kept),
             KeepsVersions = request.KeepsVersions,
             Predecessor = _predecessor,
             NewerInDestination = MayMeetOthers && pending.Replaces > 0
@@ -177,7 +181,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files - packed.Removed,
-            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Questions.Together, cancellation) : 0,
+            RemovedBefore = removedBefore,
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files - packed.Vanished,
             VanishedBytes = vanished.Bytes,
@@ -200,9 +204,10 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
 
     // What was added since a question was asked makes the deletions that it is about no smaller.
-    private long EntriesOf(long seen)
+    private long EntriesOf(long listed, long kept)
     {
-        if (!request.Scope.IsAll) return Math.Max(seen, pair?.Entries ?? 0);
+        var seen = Math.Max(Math.Max(listed, request.Scope.IsAll ? 0 : pair?.Entries ?? 0) - kept, 0);
+        if (!request.Scope.IsAll) return seen;
         return request.Question is { First: { WasFull: true, Tally.Entries: > 0 and var before } } ? Math.Min(seen, before) : seen;
     }
 

@@ -252,6 +252,21 @@ public sealed class HeldPlanTests
         Assert.Empty(await Questions.OpenAsync(lab.State, "mirror", "destination", Cancellation));
     }
 
+    [Fact]
+    [Trait("row", "N2")]
+    public async Task Deleted_files_that_a_backup_keeps_make_a_mass_overwrite_no_smaller()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a = one\nb = two\nc = three\nd = four\ne = five");
+        await BackUpAsync(lab, null);
+        foreach (var name in new[] { "c", "d", "e" }) await DeleteAsync(lab, name);
+        await BackUpAsync(lab, null);
+        foreach (var name in new[] { "a", "b" }) await DeleteAsync(lab, name);
+        await lab.BuildAsync(lab.Source, "a = encrypted!\nb = encrypted!");
+
+        Assert.StartsWith("max-overwrite: overwrote 2 of 3 files", (await BackUpAsync(lab, null)).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("a.odt.locked = encrypted!\nb.id-7.crypt = encrypted!", "max-overwrite: overwrote 2 of")]
     [InlineData("a.odt2 = another one\nc.bak = another one", null)]
