@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { dashboardPerTest } from "./support/dashboards";
@@ -17,6 +17,9 @@ beforeAll(async () => {
   daemon = await TestDaemon.create("stores:\n  models: { kind: local, path: models }\n  disk: { kind: local, path: disk }\njobs:\n  backup: { kind: backup, from: models, to: disk, watch: off }\n");
   mkdirSync(join(daemon.directory, "disk"));
   execFileSync("mount", ["-t", "tmpfs", "-o", "size=24m", "tmpfs", join(daemon.directory, "disk")]);
+  daemon.write("models/deleted.txt", "kept for ever");
+  daemon.run("run", "backup");
+  rmSync(join(daemon.directory, "models/deleted.txt"));
   for (let day = 1; day <= 4; day++) {
     // Versions are told apart by whole seconds.
     const began = Math.floor(Date.now() / 1000);
@@ -43,6 +46,7 @@ it.skipIf(!isRoot)("a backup to a disk full of earlier versions succeeds after a
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.keyboard.press("Enter");
   await page.getByText("New files do not fit.").waitFor();
+  await page.getByRole("button", { name: "Limit deleted files" }).waitFor();
   await dashboard.screenshot("room-jobs-light-wide");
   await page.getByRole("link", { name: "backup", exact: true }).click();
   await page.getByText("New files do not fit.").waitFor();

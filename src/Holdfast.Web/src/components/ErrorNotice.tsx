@@ -2,6 +2,8 @@ import { Button } from "@mantine/core";
 import { IconAlertTriangle, IconFileUnknown, IconLock, IconPlugConnectedX, type Icon } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { Problem, sentence, Unreachable } from "../api/problem";
+import { parseMessage } from "../formatting/messages";
+import { Message } from "./Message";
 import { Notice } from "./Notice";
 
 interface Props {
@@ -26,7 +28,7 @@ export function ErrorNotice({ error, again }: Props): ReactNode {
           )
         }
       >
-        {text}
+        {error instanceof Problem && parseMessage(text).action !== undefined ? <Message text={text} /> : text}
       </Notice>
     </div>
   );

@@ -36,3 +36,11 @@ it("what is there stays, and names that are taken get a number", () => {
     jobs: { backup: { kind: "backup", from: "main-2", to: ["second"] } },
   });
 });
+
+it("a second backup of a folder uses the store of the first", () => {
+  const merged = readValues(mergeConfigurations(first, first.replace("/mnt/disk", "/mnt/other")));
+  expect(merged).toEqual({
+    stores: { main: { kind: "local", path: "/srv/data" }, second: { kind: "local", path: "/mnt/disk" }, "second-2": { kind: "local", path: "/mnt/other" } },
+    jobs: { backup: { kind: "backup", from: "main", to: ["second"] }, "backup-2": { kind: "backup", from: "main", to: ["second-2"] } },
+  });
+});

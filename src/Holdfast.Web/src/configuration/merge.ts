@@ -1,7 +1,7 @@
 import { isMap, isScalar, isSeq, type Pair, type YAMLMap } from "yaml";
 import { freeName } from "./names";
 import { referenceOf, sections, type SectionName } from "./sections";
-import { isRecord, valueAt, type Path } from "./values";
+import { isRecord, valueAt, type Path, type Value } from "./values";
 import { insertEntry, parse, readValues } from "./yamlText";
 
 const named: readonly SectionName[] = ["stores", "jobs", "channels", "rules"];
@@ -22,6 +22,12 @@ export function mergeConfigurations(text: string, addition: string): string {
     for (const pair of entries.items) {
       const taken = valueAt(readValues(merged), path);
       const name = nameOf(pair);
+      // A folder that is a source already stays one store, so that each of its backups can stand in for the others.
+      const same = section === "stores" ? findSame(taken, valueAt(readValues(addition), [...path, name])) : undefined;
+      if (same !== undefined && isSource(readValues(addition), name) && isSource(readValues(text), same)) {
+        names.set(`${section} ${name}`, same);
+        continue;
+      }
       const free = freeName(name, isRecord(taken) ? Object.keys(taken) : []);
       names.set(`${section} ${name}`, free);
       if (isScalar(pair.key)) pair.key.value = free;
@@ -30,6 +36,16 @@ export function mergeConfigurations(text: string, addition: string): string {
     }
   }
   return merged;
+}
+
+function findSame(stores: Value | undefined, store: Value | undefined): string | undefined {
+  const fieldsOf = (one: Value | undefined): string => JSON.stringify(Object.entries(isRecord(one) ? one : {}).toSorted(([left], [right]) => left.localeCompare(right)));
+  return Object.entries(isRecord(stores) ? stores : {}).find(([, other]) => fieldsOf(other) === fieldsOf(store))?.[0];
+}
+
+function isSource(values: Value, store: string): boolean {
+  const jobs = valueAt(values, sections.jobs.path);
+  return Object.values(isRecord(jobs) ? jobs : {}).some((job) => [valueAt(job, ["from"])].flat().includes(store));
 }
 
 function nameOf(pair: Pair): string {

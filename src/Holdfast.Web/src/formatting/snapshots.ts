@@ -21,6 +21,22 @@ export function massChangeOf({ mass_change: kind, files, added, changed, removed
   };
 }
 
+const day = 86_400_000;
+
+/**
+ * The index of the snapshot with which the last mass change began, in a list that has the newest first; -1 if there was
+ * none in 30 days. Changes within a week belong together: the restore after an attack is a mass change too.
+ */
+export function findIncident(snapshots: readonly Pick<Snapshot, "time" | "mass_change">[]): number {
+  let [found, since] = [-1, Date.parse(snapshots[0]?.time ?? "") - 30 * day];
+  for (const [index, { time, mass_change: kind }] of snapshots.slice(0, -1).entries()) {
+    if (kind === undefined || Date.parse(time) <= since) continue;
+    if (found < 0) since = Date.parse(time) - 7 * day;
+    found = index;
+  }
+  return found;
+}
+
 const limits: Readonly<Record<string, string>> = {
   damaged: "A check has found damaged or missing files in this snapshot.",
   doubtful: "This snapshot was read from a damaged catalog, so files may be missing.",

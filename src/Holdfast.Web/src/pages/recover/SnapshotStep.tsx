@@ -19,7 +19,7 @@ import {
 } from "../../configuration/useConfiguration";
 import { readValues } from "../../configuration/yamlText";
 import { bytes, counted } from "../../formatting/amounts";
-import { limitOf, massChangeOf, snapshotName } from "../../formatting/snapshots";
+import { findIncident, limitOf, massChangeOf, snapshotName } from "../../formatting/snapshots";
 import { dateTime } from "../../formatting/times";
 import { defaults, mailOf, methodErrors, type Answers, type Errors } from "../start/answers";
 import { CheckFields, times } from "../start/MethodStep";
@@ -192,8 +192,6 @@ function labelOf(snapshot: Snapshot): string {
     .join(" · ");
 }
 
-const recent = 30 * 86_400_000;
-
 // What speaks against the first of some snapshots: its state, or a mass change shortly before it.
 function Doubts({
   snapshots,
@@ -204,11 +202,7 @@ function Doubts({
 }): ReactNode {
   const [chosen] = snapshots;
   if (chosen === undefined) return <p className={css.problem}>This job has no snapshot.</p>;
-  const index = snapshots
-    .slice(0, -1)
-    .findIndex(
-      ({ mass_change: kind, time }) => kind !== undefined && Date.parse(chosen.time) - Date.parse(time) < recent,
-    );
+  const index = findIncident(snapshots);
   const [limit, mass] = [limitOf(chosen), snapshots[index]];
   return (
     <>

@@ -6,6 +6,7 @@ import { useNavigate } from "react-router";
 import { whenJobIsThere } from "../../api/applied";
 import { holdfast } from "../../api/holdfast";
 import type { DraftTestResult, JobPreview } from "../../api/model";
+import { Problem } from "../../api/problem";
 import { ToneBadge } from "../../components/Badge";
 import { ErrorNotice } from "../../components/ErrorNotice";
 import { QueryResult } from "../../components/QueryResult";
@@ -51,7 +52,10 @@ export function PreviewStep({ answers, back }: StepProps): ReactNode {
     saved: ({ applied }) => {
       const { job = "", signIn } = draft.data ?? {};
       if (signIn !== undefined) void navigate(`/stores?connect=${encodeURIComponent(signIn)}`);
-      else if (applied !== "now") void navigate("/jobs");
+      else if (applied !== "now") {
+        void navigate("/jobs");
+        if (applied === "after-runs") whenJobIsThere(job, () => holdfast.jobs.run(job)).catch((error: unknown) => toast.problem(notStarted(job, error)));
+      }
       else void whenJobIsThere(job, () => holdfast.jobs.run(job)).catch(toast.problem).then(() => navigate(`/jobs/${encodeURIComponent(job)}`));
     },
   });
@@ -84,6 +88,11 @@ export function PreviewStep({ answers, back }: StepProps): ReactNode {
       </QueryResult>
     </StepForm>
   );
+}
+
+function notStarted(job: string, error: unknown): unknown {
+  const isAwaited = error instanceof Problem && error.status === 404;
+  return isAwaited ? new Error(`${job} has not started, because other runs are going on. Start it when it appears under Jobs.`) : error;
 }
 
 function TestedStore({ test: { store, works, message, advice } }: { readonly test: Draft["tests"][number] }): ReactNode {
