@@ -39,6 +39,15 @@ public sealed class UserTree : IDisposable
         return (EntryStat.Of(Calls, directory.Number, path, out _), [.. below]);
     }
 
+    /// <summary>Whether the directory of the user is there.</summary>
+    public bool Exists()
+    {
+        var number = _store.TryOpen(_top.Path, Search);
+        if (number >= 0)
+            new Descriptor(Calls, number).Dispose();
+        return number != -Errno.ENOENT;
+    }
+
     /// <summary>What has a name now; null for nothing.</summary>
     /// <exception cref="IOException">The user cannot get there, or a link or a file is in the way.</exception>
     public Entry? Find(TreePath path)

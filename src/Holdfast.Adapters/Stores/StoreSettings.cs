@@ -61,6 +61,9 @@ public sealed record StoreSettings
     /// <summary>Whether runs write to it, although it may only be read now.</summary>
     public bool IsDestination { get; init; }
 
+    /// <summary>Whether it has no copies and is not encrypted. Its marker is then only of restores, and may be lost with its files.</summary>
+    public bool IsPlainSource { get; init; }
+
     /// <summary>Whether the copies that are written stay accessible to the writing account, whatever modes their originals have.</summary>
     public bool KeepsOwnAccess { get; init; }
 

@@ -157,6 +157,10 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
         var store = services.Config.FindStore(_limit.Directory.Store)!;
         await using var saved = await DownloadsApi.FindAsync(services, request, isSaved: true, cancellation);
         using var tree = UserTree.Open(store.Path!, store.Mounts, _limit.Directory);
+        if (!tree.Exists())
+            throw ProblemDetailsException.Conflict(
+                $"your directory {_limit.Directory.Path} is gone, and only an administrator can restore it. You can download its files meanwhile"
+            );
         await using var source = await services.CheckedStores.OpenAsync(store.Name, writable: false, cancellation);
         TreePath? blocked = null;
         await foreach (var (entry, part) in saved.ListAsync(cancellation))

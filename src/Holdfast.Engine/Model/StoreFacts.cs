@@ -45,7 +45,7 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
 
     /// <summary>
     /// Whether files are there, but no directory <c>.holdfast</c>: as in a tree that never was a store, or after another program has synchronized its files into the store
-    /// and deleted all others.
+    /// and deleted all others. In a source, that directory is ignored if it has no marker.
     /// </summary>
     public bool HasOnlyFiles { get; init; }
 

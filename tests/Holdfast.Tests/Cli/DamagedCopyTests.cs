@@ -507,6 +507,38 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Contains(".holdfast/marker: the marker cannot be read, because it is damaged", told, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_source_whose_marker_was_overwritten_with_its_files_is_restored()
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data", "a"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:a");
+        await _stage.DayAsync();
+        foreach (var file in Directory.GetFiles(_stage.Place("data"), "*", SearchOption.AllDirectories))
+            File.WriteAllText(file, "encrypted by somebody");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:a", "--at", "last", "--force");
+
+        Assert.Equal("content", _stage.Read("data/a"));
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+    }
+
+    [Fact]
+    public async Task A_run_repairs_a_hard_linked_copy_that_another_program_has_changed()
+    {
+        _stage.Write("data/a", "content");
+        Posix.Link(Posix.Join(_stage.Place("data"), "a"u8), Posix.Join(_stage.Place("data"), "b"u8));
+        await _stage.DayAsync();
+        var (copy, time) = (_stage.Place("one", "a"), File.GetLastWriteTimeUtc(_stage.Place("one", "a")));
+        File.WriteAllText(copy, "damaged");
+        File.SetLastWriteTimeUtc(copy, time);
+
+        await _stage.RunAsync(null, "run", "backup");
+
+        Assert.Equal(["a=content", "b=content"], _stage.Tree("one"));
+    }
+
     // As a disk does it: size and date stay.
     private void Damage(params string[] file)
     {

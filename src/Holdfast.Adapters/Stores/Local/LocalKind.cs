@@ -22,6 +22,7 @@ internal sealed class LocalKind() : StoreKind("local", "a directory or disk of t
             SavesInnerStore = settings.SavesInnerStore,
             ReadsForeign = settings.ReadsForeign,
             IsDestination = settings.IsDestination,
+            IsPlainSource = settings.IsPlainSource,
             KeepsOwnAccess = settings.KeepsOwnAccess,
             Databases = settings.Databases,
             OwnDirectories = settings.OwnDirectories,

@@ -164,7 +164,7 @@ public sealed partial class LocalStore
                 RoomReserve.GiveUp(_tree);
                 Begin(hasRoom: false, cancellation);
             }
-            if (Marker.Read(_tree.Name, _tree.Calls, _tree.Own.Self.Number, _options.ClientEncryption) is { } marked)
+            if (Marker.Read(_tree.Name, _tree.Calls, _tree.Own.Self.Number, _options) is { } marked)
             {
                 Facts = Facts with { Uuid = marked.ToString(), Division = marked.Division };
                 // Runs of several parts hold the lock together.

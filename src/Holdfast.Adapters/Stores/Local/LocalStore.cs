@@ -106,7 +106,7 @@ public sealed partial class LocalStore
             {
                 HasChanges = marked?.HasChanges == true,
                 MarkerProblem = problem,
-                HasOnlyFiles = marked is null && HasOnlyFiles(root),
+                HasOnlyFiles = marked is null && HasOnlyFiles(root, options.IsPlainSource),
                 HasCompressed = marked?.HasCompressed == true,
                 HasTrustedCatalogs = marked is not null && !own.IsForeign && IsOwnedByRoot(tree),
                 Division = marked?.Division,
@@ -229,7 +229,7 @@ public sealed partial class LocalStore
         problem = null;
         try
         {
-            return tree.Own.TryOpen() is { } directory ? Marker.Read(tree.Name, tree.Calls, directory.Number, options.ClientEncryption) : null;
+            return tree.Own.TryOpen() is { } directory ? Marker.Read(tree.Name, tree.Calls, directory.Number, options) : null;
         }
         catch (Exception failure) when (!options.Writable && failure is (StoreException and not EncryptionMismatchException) or SystemCallException)
         {
@@ -243,16 +243,16 @@ public sealed partial class LocalStore
         && EntryStat.Of(tree.Calls, tree.Own.TryOpen()!.Number, TreePath.Root, out _) is { Uid: 0 } own
         && (own.Mode & Modes.O22) == 0;
 
-    private static bool HasOnlyFiles(TreeRoot root)
+    private static bool HasOnlyFiles(TreeRoot root, bool ignoresOwn)
     {
-        if (root.Calls.StatX(root.Number, TreeNames.Own, At.SymlinkNoFollow, EntryStat.Mask, out _) != -Errno.ENOENT) return false;
+        if (!ignoresOwn && root.Calls.StatX(root.Number, TreeNames.Own, At.SymlinkNoFollow, EntryStat.Mask, out _) != -Errno.ENOENT) return false;
         var number = root.TryOpen(TreePath.Root, OpenFlags.Directory);
         if (number < 0) return false;
         using var directory = new Descriptor(root.Calls, number);
         var reader = new DirectoryReader(root.Calls);
         reader.Begin(directory.Number);
         for (var name = reader.Next(TreePath.Root); !name.IsEmpty; name = reader.Next(TreePath.Root))
-            if (!LostAndFound.MayBe(TreePath.Trusted(name.ToArray()), null)) return true;
+            if (!name.SequenceEqual(TreeNames.Own) && !LostAndFound.MayBe(TreePath.Trusted(name.ToArray()), null)) return true;
         return false;
     }
 

@@ -18,8 +18,10 @@ internal static class Marker
 
     /// <summary>Reads the marker of a store; null if it has none.</summary>
     /// <exception cref="StoreException">The marker and its copy are damaged, or it has a newer version.</exception>
-    public static StoreMarker? Read(string store, ISystemCalls calls, int directory, StoreEncryption? encryption) =>
-        ReadIntact(calls, directory) is { } text ? MarkerText.Read(store, text, encryption) : null;
+    public static StoreMarker? Read(string store, ISystemCalls calls, int directory, LocalStoreOptions options) =>
+        ReadIntact(calls, directory) is { } text && !(options.IsPlainSource && MarkerText.IsDamaged(text))
+            ? MarkerText.Read(store, text, options.ClientEncryption)
+            : null;
 
     /// <summary>Writes a marker durably.</summary>
     /// <exception cref="SystemCallException">It could not be written.</exception>
@@ -35,7 +37,7 @@ internal static class Marker
     /// <exception cref="SystemCallException">One of them could not be read or written.</exception>
     public static void Repair(ISystemCalls calls, int directory)
     {
-        if (ReadIntact(calls, directory) is not { } text)
+        if (ReadIntact(calls, directory) is not { } text || MarkerText.IsDamaged(text))
             return;
         text = MarkerText.Raise(text, MarkerText.LeastVersion) ?? text;
         try

@@ -208,7 +208,8 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         IsOfBackup = job is { KindInfo.KeepsVersions: true },
         SavesInnerStore = !writable && job is not null && BacksUp(job, store) ? directory => !IsWritten(store, directory) : null,
         ReadsForeign = config.IsOfLocation,
-        IsDestination = config.Jobs.Any(one => one.To.Contains(store.Name)) || !config.Jobs.Any(one => one.Sources.Contains(store.Name)),
+        IsDestination = !IsOnlySource(store),
+        IsPlainSource = IsOnlySource(store) && store is { Encrypt: null, Repository: null },
         MinDeltaSize = job?.MinDeltaSize,
         Compresses = writable && job?.KindInfo.RemovesSource == true && job.To.Contains(store.Name),
         BlockLists = BlockLists,
@@ -218,6 +219,9 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         OwnDirectories = _ownDirectories,
         OtherDisks = ExpectsMounts && store is { Removable: true, Path: not null } ? OtherDisks(store.Name) : [],
     };
+
+    private bool IsOnlySource(StoreConfig store) =>
+        config.Jobs.Any(one => one.Sources.Contains(store.Name)) && !config.Jobs.Any(one => one.To.Contains(store.Name));
 
     // A check must see the source as its backup does.
     private bool BacksUp(JobConfig job, StoreConfig source) =>

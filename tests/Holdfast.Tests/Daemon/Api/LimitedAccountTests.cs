@@ -545,6 +545,20 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_user_whose_directory_is_gone_is_told_who_can_restore_it()
+    {
+        await BackUpAsync();
+        Directory.Delete(Home("al"), recursive: true);
+        const string body = """{ "store": "homes", "path": "al/work", "dry_run": true }""";
+
+        using var content = new StringContent(body, Encoding.UTF8, "application/json");
+        using var answer = await _al.PostAsync("/api/v1/files/restore", content, Cancellation);
+
+        var told = await answer.Content.ReadAsStringAsync(Cancellation);
+        Assert.Contains("only an administrator can restore it", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_change_of_the_password_does_not_bring_back_directories_that_were_taken_away_meanwhile()
     {
         var accounts = _stage.Parts.Services.Accounts;
