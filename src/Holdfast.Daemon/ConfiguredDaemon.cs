@@ -141,7 +141,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
             taskSupervisor.KeepAsync("the check of quotas", new QuotaMonitor(config, services.State, new(config, services.Paths),
                 new Notifiers(services.Secrets, Environment.MachineName, time).OpenAsync, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the stall detector", new StallDetector(config.Watchdog, services.Live, scheduler.Restart, () => Count(scheduler), services.Events, log, time).RunAsync, cancellation),
-            taskSupervisor.KeepAsync("the connection to the cluster", ClusterOf(services, log).RunAsync, cancellation),
+            taskSupervisor.KeepAsync("the connection to the cluster", ClusterOf(services, scheduler, log).RunAsync, cancellation),
             config.Cluster.Registry is null ? Task.CompletedTask : taskSupervisor.KeepAsync("the check of the registry", new RegistryMonitor(token => OpenRegistryAsync(services, token), services.State.Findings, log, time).RunAsync, cancellation),
             config.Jobs.Any(job => job.Parts > 1) ? taskSupervisor.KeepAsync("the help with jobs of other nodes", new DividedJobStarter(config, services.Parts!, services.Runner, services.Gate, scheduler.Snapshot, time).RunAsync, cancellation) : Task.CompletedTask,
             config.Jobs.Any(job => job.Kind == JobKind.Distribute) ? taskSupervisor.KeepAsync("the search for new sets", new SetMonitor(config, services.Registry!.OpenAsync, job => scheduler.CatchUp(job.Name, job.To[0], Scope.All), time).RunAsync, cancellation) : Task.CompletedTask,
@@ -153,7 +153,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
     private async ValueTask<IRegistry?> OpenRegistryAsync(Services services, CancellationToken cancellation) =>
         ClusterIdentity.Load(config.StateDirectory, time) is { Role: NodeRole.Coordinator } ? await services.Registry!.OpenAsync(cancellation) : null;
 
-    private ClusterService ClusterOf(Services services, ILog log) => new()
+    private ClusterService ClusterOf(Services services, Scheduler scheduler, ILog log) => new()
     {
         Config = config,
         Stores = services.Stores,
@@ -164,6 +164,12 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         Ids = services.Ids,
         Parts = services.Parts!,
         Hooks = services.Hooks,
+        // A recovery waits only for the holders that its self-backup knows.
+        HolderJoined = () =>
+        {
+            foreach (var job in config.Jobs.Where(job => job.Kind == JobKind.SelfBackup))
+                foreach (var store in job.To) scheduler.CatchUp(job.Name, store, Scope.All);
+        },
         Random = new Random(random.Next()),
         Time = time,
         Log = log,

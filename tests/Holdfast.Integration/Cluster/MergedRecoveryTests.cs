@@ -13,6 +13,7 @@ public sealed class MergedRecoveryTests : IDisposable
 {
     private const int Played = 20;
     private const int Kept = Played - 1;
+    private const string Disk = """{ kind: local, path: "{data}/own" }""";
     private readonly ClusterFixture _scene = new();
     private readonly FakeS3 _bucket = new(TimeProvider.System);
 
@@ -73,23 +74,34 @@ public sealed class MergedRecoveryTests : IDisposable
         await UntilMergedAsync(hub, Kept);
     }
 
+    [Fact]
+    public async Task It_waits_for_a_holder_that_joined_after_the_scheduled_self_backup()
+    {
+        var hub = await StartHubAsync(Disk, holder: "second");
+        var storage = await AddStorageAsync(hub);
+        await Eventually.PollAsync(
+            () => Task.FromResult(Directory.GetFiles(hub.At("archives", "holdfast-own-state"), "*.holdfast").Length),
+            archives => archives > 1,
+            _ => "another self-backup",
+            ClusterFixture.Patience
+        );
+        await MergeAndPruneAsync(hub);
+        await storage.Daemon!.KillAsync();
+
+        await RecoverAsync(hub);
+
+        var asked = await hub.RunAsync("run", "merge");
+        Assert.Contains("storage may have copies of the merged databases", asked.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task It_waits_for_a_holder_that_it_does_not_know_unless_that_is_given_up(bool isGivenUp)
     {
-        var hub = await StartHubAsync("""{ kind: local, path: "{data}/own" }""", holder: "second");
-        var storage = _scene.Make(
-            "storage",
-            $$"""
-            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
-            stores:
-              second: { kind: local, path: "{data}/second", max-full: 99%, target-full: 98%, min-free: 1% }
-            """,
-            isInMemory: true
-        );
-        Directory.CreateDirectory(storage.At("second"));
-        await ClusterFixture.JoinAsync(hub, storage, "storage");
+        var hub = await StartHubAsync(Disk, holder: "second");
+        (await hub.RunAsync("pause", "self")).Ended(0);
+        var storage = await AddStorageAsync(hub);
         await MergeAndPruneAsync(hub);
         await storage.Daemon!.KillAsync();
 
@@ -151,6 +163,22 @@ public sealed class MergedRecoveryTests : IDisposable
             (await hub.RunAsync("stores", "forget", store)).Ended(0);
         }
         await hub.StartAsync();
+    }
+
+    private async Task<ClusterMachine> AddStorageAsync(ClusterMachine hub)
+    {
+        var storage = _scene.Make(
+            "storage",
+            $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              second: { kind: local, path: "{data}/second", max-full: 99%, target-full: 98%, min-free: 1% }
+            """,
+            isInMemory: true
+        );
+        Directory.CreateDirectory(storage.At("second"));
+        await ClusterFixture.JoinAsync(hub, storage, "storage");
+        return storage;
     }
 
     private async Task<ClusterMachine> MergeAndPruneAsync(ClusterMachine hub)

@@ -40,7 +40,8 @@ internal sealed class AbsentCopies(
             () => Task.FromResult(!parts.IsDaemon || parts.Network is not null || time.GetElapsedTime(began) > Start),
             cancellation
         );
-        if (parts.IsDaemon && RecoveredMachine.IsMarked(stateDirectory))
+        var isRecovered = RecoveredMachine.IsMarked(stateDirectory);
+        if (parts.IsDaemon && isRecovered)
             await PeriodicTask.PollAsync(
                 Look,
                 time,
@@ -55,17 +56,22 @@ internal sealed class AbsentCopies(
         var here = trees
             .Where(one => one.Tree == own)
             .SelectMany(one => one.Holders)
-            .Where(copy => copy.Node == identity.Id);
+            .Where(copy => copy.Node == identity.Id)
+            .Select(copy => copy.Store)
+            .ToList();
         return
         [
             .. from tree in trees.Select(one => one.Tree).Append(own).Distinct()
             from node in nodes
             select HolderOf(node, tree) with
             {
-                Name = node.Id == identity.Id ? "a store of this machine" : node.Name,
-                IsKnown = trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
+                Name = node.Id == identity.Id ? string.Join(" or ", here.DefaultIfEmpty("this machine")) : node.Name,
+                // A self-backup does not list the copies that were made since.
+                IsKnown =
+                    (isRecovered && node.Id != identity.Id)
+                    || trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
             },
-            .. Own?.FindUnserved(own, identity.Name, [.. here.Select(copy => copy.Store)]) ?? [],
+            .. Own?.FindUnserved(own, identity.Name, here) ?? [],
         ];
     }
 

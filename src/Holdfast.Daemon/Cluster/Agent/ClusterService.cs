@@ -55,6 +55,9 @@ internal sealed class ClusterService
     /// <summary>Calls hooks that make new sets.</summary>
     public required HookRunner Hooks { get; init; }
 
+    /// <summary>Called on a coordinator when a node that may hold copies has first reported.</summary>
+    public required Action HolderJoined { get; init; }
+
     /// <summary>Randomness for delays.</summary>
     public required Random Random { get; init; }
 
@@ -166,7 +169,12 @@ internal sealed class ClusterService
             {
                 MayExport = () => !Config.Jobs.Any(job => RecoveredMachine.IsAwaited(Config, job)),
             },
-            Answered = Registry.Note,
+            Answered = view =>
+            {
+                Registry.Note(view);
+                // The identity still has the answer before this one.
+                if (coordinator is not null && HoldersIn(view).Except(HoldersIn(identity.View)).Any(node => node != identity.Id)) HolderJoined();
+            },
             LastView = identity.View,
             Time = Time,
             Log = Log,
@@ -174,6 +182,9 @@ internal sealed class ClusterService
         Log.Info("cluster", "taking part", ("node", identity.Name), ("role", identity.Role.ToString().ToLowerInvariant()), ("listen", network.Addresses.Count == 0 ? "off" : string.Join(' ', network.Addresses)));
         await agent.RunAsync(cancellation);
     }
+
+    private static IEnumerable<string> HoldersIn(ClusterState? view) =>
+        view?.Nodes.Where(node => node is { MayHoldCopies: true, Version.Length: > 0 }).Select(node => node.Id) ?? [];
 
     private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null, JobConfig? merging = null) =>
         new(store, store.IsEphemeral ?? isEphemeral, stores, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), Time, Log)

@@ -130,7 +130,8 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
     {
         var addresses = await ReadAsync(context, ClusterJson.Default.IReadOnlyListString);
         if (addresses.Count > 0 && Caller(context).Role == NodeRole.Coordinator) moved.Addresses = addresses;
-        await WriteAsync(context, moved.Addresses, ClusterJson.Default.IReadOnlyListString);
+        var followed = identity.View?.Nodes.Where(node => node.Role == NodeRole.Coordinator).SelectMany(node => node.Addresses) ?? [];
+        await WriteAsync(context, [.. moved.Addresses.Union(followed, StringComparer.Ordinal)], ClusterJson.Default.IReadOnlyListString);
     }
 
     private Task TellRegistryAsync(HttpContext context) =>

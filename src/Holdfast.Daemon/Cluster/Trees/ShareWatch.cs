@@ -67,7 +67,7 @@ internal sealed class ShareWatch : IWatchSource
         init => (field, _followed, _filters) = (value, value ?? [], Parse(value ?? []));
     }
 
-    /// <summary>What must happen before the store has its files; null once it has them.</summary>
+    /// <summary>What must happen before the store has its files; null once it has them. It is watched meanwhile.</summary>
     public Func<string?> Awaited { get; init; } = static () => null;
 
     /// <summary>Name of the share.</summary>
@@ -172,7 +172,7 @@ internal sealed class ShareWatch : IWatchSource
         // Opened as for copying: in a listing, a change of a database's log is then a change of the database.
         var polling = new PollingWatcher(OpenAsync, IsEphemeral ? PollEphemeral : Poll, _time);
         if (!IsRemote)
-            return await OwningWatcher.OpenAsync(_stores.Releases, _store.Name, OpenAsync,
+            return await OwningWatcher.OpenAsync(_stores.Releases, _store.Name, Awaited() is null ? OpenAsync : OpenStoreAsync,
                 async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(OwnFilters is null ? FilterSet.Empty : _filters, cancellation) : polling, cancellation);
         // A host that is away does not count as watched.
         await (await OpenAsync(cancellation)).DisposeAsync();
@@ -181,7 +181,9 @@ internal sealed class ShareWatch : IWatchSource
 
     private async ValueTask<IStore> OpenSourceAsync(CancellationToken cancellation) => Awaited() is { } cause
         ? throw new StoreException(_store.Name, TreePath.Root, StoreFault.Unavailable, cause)
-        : await _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
+        : await OpenStoreAsync(cancellation);
+
+    private ValueTask<IStore> OpenStoreAsync(CancellationToken cancellation) => _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
 
     // Without filters more is copied than was asked for, and nothing is missing.
     private FilterSet Parse(IReadOnlyList<string> filters)

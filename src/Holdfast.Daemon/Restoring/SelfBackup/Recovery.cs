@@ -4,8 +4,10 @@ using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;
+using Holdfast.State.Registry;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Restoring.SelfBackup;
@@ -51,6 +53,7 @@ internal sealed class Recovery(IAccounts accounts, bool isPrivileged, TimeProvid
         File.Delete(plain);
         var (config, state) = (configFile ?? manifest.ConfigFile, stateDirectory ?? manifest.StateDirectory);
         await CheckAsync(manifest, places, scratch, cancellation);
+        await BeginEpochAsync(manifest, places, scratch, cancellation);
 
         var mark = $"{manifest.Machine} {manifest.Made:o}\n";
         var isPlaced = File.Exists(Path.Combine(state, Mark)) && await File.ReadAllTextAsync(Path.Combine(state, Mark), cancellation) == mark;
@@ -95,6 +98,26 @@ internal sealed class Recovery(IAccounts accounts, bool isPrivileged, TimeProvid
         }
         catch (StateException e) { throw new EncryptionException($"its state database cannot be used: {e.Message}", e); }
         places[database.Name] = Path.Combine(trial, SqliteStateDb.FileName);
+    }
+
+    // The lost coordinator may come back, and nodes must know which one to follow. Among several, a person promotes one.
+    private async Task BeginEpochAsync(Manifest manifest, Dictionary<string, string> places, ScratchDirectory scratch, CancellationToken cancellation)
+    {
+        if (manifest.Files.FirstOrDefault(own => own is { IsState: true, Path: Registry.FileName }) is not { } file) return;
+        var place = scratch.Place("registry");
+        WholeCopy(places[file.Name], Path.Combine(place, Registry.FileName));
+        try
+        {
+            await using var registry = Registry.OpenEmbedded(place, time);
+            if ((await registry.ReadAsync(cancellation)).Nodes.Count(node => node.Role == NodeRole.Coordinator) > 1) return;
+            await registry.BeginEpochAsync(0, time.GetUtcNow(), cancellation);
+        }
+        catch (Exception e) when (e is RegistryException or StateException)
+        {
+            // It was replaced, or is damaged. The daemon says so, and all else is still worth recovering.
+            return;
+        }
+        places[file.Name] = Path.Combine(place, Registry.FileName);
     }
 
     private void PlaceState(Manifest manifest, Dictionary<string, string> places, string state, string mark)

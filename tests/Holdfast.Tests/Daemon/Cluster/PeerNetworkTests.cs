@@ -143,10 +143,10 @@ public sealed class PeerNetworkTests
         var holder = await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
         var spot = await cluster.AddAsync("spot", NodeRole.Ephemeral, true, Cancellation);
         var report = new NodeReport { Node = spot.Identity.Id, Session = "s", Number = 1 };
-        await cluster.MoveFirstAsync(Cancellation);
         // It has joined after the self-backup.
         cluster.Forget(spot.Identity.Id);
         holder.Network.Update(cluster.View);
+        await cluster.MoveFirstAsync(Cancellation);
         await Assert.ThrowsAsync<PeerException>(async () => await spot.Network.ReportAsync(report, Cancellation));
         await spot.Network.Searching;
 
@@ -158,6 +158,23 @@ public sealed class PeerNetworkTests
 
         var view = await spot.Network.ReportAsync(report, Cancellation);
         Assert.Equal(cluster.First.Network.Addresses, view.Nodes.Single(node => node.Name == "first").Addresses);
+    }
+
+    [Fact]
+    public async Task A_holder_that_has_restarted_names_the_coordinator_that_it_follows()
+    {
+        await using var cluster = await TestCluster.StartAsync(Cancellation);
+        var holder = await cluster.AddAsync("holder", NodeRole.Storage, true, Cancellation);
+        var spot = await cluster.AddAsync("spot", NodeRole.Ephemeral, true, Cancellation);
+        var report = new NodeReport { Node = spot.Identity.Id, Session = "s", Number = 1 };
+        await cluster.MoveFirstAsync(Cancellation);
+        holder.Network.Update(cluster.View);
+
+        await Assert.ThrowsAsync<PeerException>(async () => await spot.Network.ReportAsync(report, Cancellation));
+        await spot.Network.Searching;
+        await spot.Network.ReportAsync(report, Cancellation);
+
+        Assert.Equal(spot.Identity.Id, cluster.LastReport!.Node);
     }
 
     [Fact]
