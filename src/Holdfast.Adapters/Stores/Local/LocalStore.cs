@@ -106,7 +106,7 @@ public sealed partial class LocalStore
             {
                 HasChanges = marked?.HasChanges == true,
                 MarkerProblem = problem,
-                HasOnlyFiles = marked is null && HasOnlyFiles(root, options.IsPlainSource),
+                HasOnlyFiles = marked is null && HasOnlyFiles(root, options.IsPlainSource && problem is null),
                 HasCompressed = marked?.HasCompressed == true,
                 HasTrustedCatalogs = marked is not null && !own.IsForeign && IsOwnedByRoot(tree),
                 Division = marked?.Division,
