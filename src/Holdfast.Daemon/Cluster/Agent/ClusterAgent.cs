@@ -43,7 +43,7 @@ internal sealed class ClusterAgent(AgentServices services)
         using var end = new CancellationTokenSource();
         // Rules that are known already hold from the start: otherwise all copies would be compared again.
         if (View is { } known) foreach (var share in services.Trees.Shares) share.Follow(known.Rules);
-        Task[] watching = [services.Trees.RunAsync(end.Token), services.Sets.RunAsync(end.Token)];
+        Task[] watching = [services.Trees.RunAsync(end.Token), .. services.Sets.Start(end.Token)];
         try
         {
             if (View is { } last) Assign(last, end.Token);
@@ -51,6 +51,8 @@ internal sealed class ClusterAgent(AgentServices services)
             await Task.WhenAny(Task.WhenAll(services.Trees.Shares.Select(share => share.Counted)), Task.Delay(Counting, services.Time, cancellation));
             while (!cancellation.IsCancellationRequested)
             {
+                // The daemon reports the error and starts all of this again. Otherwise the node would look healthy without it.
+                if (Array.Find(watching, task => task.IsFaulted) is { } failed) await failed;
                 if (IsDue()) await ReportAsync(IsLeaving(), end.Token);
                 try { await Task.Delay(Tick, services.Time, cancellation); }
                 catch (OperationCanceledException) { break; }
@@ -60,11 +62,8 @@ internal sealed class ClusterAgent(AgentServices services)
         finally
         {
             await end.CancelAsync();
-            foreach (var task in watching.Concat(_copiers.Values.Select(one => one.Running)).Append(services.Dropper.WaitAsync()))
-            {
-                try { await task; }
-                catch (OperationCanceledException) { /* as asked */ }
-            }
+            try { await Task.WhenAll([.. watching, .. _copiers.Values.Select(one => one.Running), services.Dropper.WaitAsync()]); }
+            catch (OperationCanceledException) { /* as asked */ }
         }
     }
 

@@ -34,9 +34,9 @@ internal sealed class NodeSets(
     /// <summary>Its stores that receive sets.</summary>
     public IReadOnlyList<ReceiverReport> Receivers => [.. receivers.Select(receiver => receiver.Report)];
 
-    /// <summary>Runs until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancellation) =>
-        Task.WhenAll([.. sources.Select(source => source.RunAsync(cancellation)), .. receivers.Select(receiver => receiver.RunAsync(cancellation)), ExportAsync(cancellation)]);
+    /// <summary>Starts the tasks, which run until cancelled.</summary>
+    public Task[] Start(CancellationToken cancellation) =>
+        [.. sources.Select(source => source.RunAsync(cancellation)), .. receivers.Select(receiver => receiver.RunAsync(cancellation)), ExportAsync(cancellation)];
 
     // What a hook is writing is not a set.
     private SetReport Complete(SetReport report)

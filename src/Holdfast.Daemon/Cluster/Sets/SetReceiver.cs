@@ -107,7 +107,8 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
                 else if (!isMissing && _report.Problem is not null) Tell(_report with { Copying = null, Problem = null });
                 failures = 0;
             }
-            catch (Exception e) when (e is StoreException or JobException or IOException)
+            // Whatever goes wrong is reported and tried again, such as a full disk under the state.
+            catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
                 var problem = e is StoreException cause && cause.Store == store.Name && cause.Path.IsRoot ? cause.Cause : e.Message;
                 if (_report.Problem != problem) services.Log.Warn("cluster", "could not receive a set; trying again", ("store", store.Name), ("share", store.Receive!), ("error", problem));
