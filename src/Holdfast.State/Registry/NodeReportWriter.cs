@@ -71,6 +71,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
         _hasNewLayout = shown != node.Shown;
         if (compares)
         {
+            if (holds && isNewEpoch) await NoteOriginsAsync();
             await WriteTreesAsync(isNewEpoch);
             if (holds)
             {
@@ -121,6 +122,12 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
     }
 
     private static bool IsFull(StoreReport store) => store.Total - store.Free > store.Total * (store.MaxFull / 100);
+
+    // A registry that was set back does not know how long rented machines were there. Their holders do.
+    private async Task NoteOriginsAsync() => await _session.ExecuteAllAsync(
+        "UPDATE nodes SET clock_seen = $2 WHERE id = $1 AND role = $3 AND epoch <> $4 AND (clock_seen IS NULL OR clock_seen < $2)",
+        [.. report.Copies.Where(copy => copy.Lag is not null).OrderBy(copy => copy.Tree.Node, StringComparer.Ordinal)
+            .Select(copy => new RegistryValue[] { copy.Tree.Node, clock - copy.Lag!.Value, (long)NodeRole.Ephemeral, transaction.Version.Epoch })]);
 
     private async Task WriteTreesAsync(bool isNewEpoch)
     {

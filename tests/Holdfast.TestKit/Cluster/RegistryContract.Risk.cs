@@ -94,6 +94,20 @@ public abstract partial class RegistryContract
     }
 
     [Fact]
+    public async Task In_a_new_epoch_a_holder_tells_how_long_a_rented_machine_was_there()
+    {
+        var (origin, holders, tree) = await ClusterAsync(copies: 1, holders: 1, NodeRole.Ephemeral);
+        await PassAsync(TimeSpan.FromMinutes(10));
+        await Registry.BeginEpochAsync(0, Now, Cancellation);
+
+        holders[0].Hold(holders[0].Copies[(tree, "copies")] with { Lag = TimeSpan.FromMinutes(3) });
+        await ReportAsync(holders[0]);
+
+        var seen = (await Registry.ReadAsync(Cancellation)).Nodes.Single(node => node.Id == origin.Id).Seen;
+        Assert.Equal(Now - TimeSpan.FromMinutes(3), seen);
+    }
+
+    [Fact]
     public async Task The_reason_of_a_risk_is_the_problem_that_a_holder_reports()
     {
         var (origin, holders, tree) = await ClusterAsync(copies: 1, holders: 1);

@@ -144,7 +144,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         Reason = tree.Reason,
         Vanished = VanishedAt(tree, nodes.GetValueOrDefault(tree.Tree.Node), reader),
         CopiedUntil = VanishedAt(tree, nodes.GetValueOrDefault(tree.Tree.Node), reader) is { } end && tree.Holders.Any(copy => copy.WasComplete)
-            ? CopiedUntil(tree, files, end) : null,
+            ? CopiedUntil(tree, files, nodes.GetValueOrDefault(tree.Tree.Node) is { Seen: null } unseen && unseen.Joined < end ? unseen.Joined : end) : null,
         Files = [.. files.Select(file => new ClusterFileRow { Path = file.Path.ToString(), PathB64 = file.Path.Utf8 is null ? Convert.ToBase64String(file.Path.Bytes) : null, Bytes = file.Size, Copies = file.Copies, Since = file.Since })],
         Holders = [.. tree.Holders.Select(copy => new ClusterCopyRow { Node = NameOf(copy.Node, nodes), Store = copy.Store, Current = copy.IsCurrent, Files = copy.Files, Bytes = copy.Bytes, Confirmed = copy.Confirmed, Missing = copy.Missing })],
         Next = [.. tree.Next.Select(place => new ClusterPlaceRow(NameOf(place.Node, nodes), place.Store))],
