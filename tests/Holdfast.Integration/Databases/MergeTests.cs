@@ -137,7 +137,7 @@ public sealed class MergeTests
         foreach (var name in (string[])["from", "to", "other", "notes"]) Directory.CreateDirectory($"{directory.Path}/{name}");
         using var process = Process.Start(Shell.Info(CliFixture.Executable, ["merge-databases", $"{directory.Path}/from", $"{directory.Path}/to", $"{directory.Path}/notes"]))!;
 
-        await process.StandardInput.WriteAsync($$"""{"version":5,"source":"","store":"","from":"{{directory.Path}}/from","mounts":false,"to":"{{directory.Path}}/{{place}}","notes":"{{directory.Path}}/notes","table":"games","key":"game_id","into":"all.db","plan":false}""" + "\n\n");
+        await process.StandardInput.WriteAsync($$"""{"version":6,"protected":"","source":"","store":"","from":"{{directory.Path}}/from","mounts":false,"to":"{{directory.Path}}/{{place}}","notes":"{{directory.Path}}/notes","table":"games","key":"game_id","into":"all.db","plan":false}""" + "\n\n");
         await process.StandardInput.FlushAsync(TestContext.Current.CancellationToken);
 
         var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken) + await process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);

@@ -86,7 +86,7 @@ internal sealed class ShareWatch : IWatchSource
     public string? Machine => _store.Network?.Machine;
 
     /// <summary>Why changes may be missed; null when none are.</summary>
-    public string? Problem => _problem ?? _host.Problem;
+    public string? Problem => Awaited() ?? _problem ?? _host.Problem;
 
     /// <summary>Whether its host does not answer.</summary>
     public bool IsUnreachable => IsRemote && _host.IsUnreachable;
