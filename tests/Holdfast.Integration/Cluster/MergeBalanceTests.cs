@@ -178,6 +178,24 @@ public sealed class MergeBalanceTests : IDisposable
         Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
 
         Assert.True((await hub.ReadAsync()).Balances is [{ Seen: 1270, Merged: 1270, Machines: [] }]);
+        if (!wasAway)
+            return;
+
+        // The database is rolled back to a state that was merged, and shows no loss.
+        await hub.Daemon!.KillAsync();
+        foreach (var name in (string[])["undone", "kept"])
+        {
+            Play(spot, "../next.db", "third", 420);
+            Play(spot, "../next.db", name, 10);
+            File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
+            await UntilCopiedAsync(CopyOn(storage, "a.db")!, spot.At("games/a.db"));
+        }
+        await hub.StartAsync();
+        await UntilCopiedAsync(hub.FindCopies("a.db")[0], spot.At("games/a.db"));
+        await hub.UntilAsync(row => row.Nodes.All(node => node.State == "online"), "all reports");
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+
+        Assert.Equal(1290, Assert.Single((await hub.ReadAsync()).Balances).Merged);
     }
 
     [Fact]
@@ -350,7 +368,7 @@ public sealed class MergeBalanceTests : IDisposable
         ClusterMachine.Run(
             "sqlite3",
             machine.At("games", file),
-            $"CREATE TABLE games (game_id TEXT PRIMARY KEY, board TEXT); INSERT INTO games {games}"
+            $"CREATE TABLE IF NOT EXISTS games (game_id TEXT PRIMARY KEY, board TEXT); INSERT INTO games {games}"
         );
     }
 

@@ -133,6 +133,9 @@ internal sealed class AbsentCopies(
                 )
                 {
                     IsHere = isHere,
+                    Interrupted = parts.Copies is { } copies
+                        ? here.Min(copy => copies.FollowsSince(tree.Tree, copy.Store)) ?? now
+                        : null,
                     Servers = [.. Own?.FindServers(tree.Tree, directory) ?? []],
                     Holders =
                     [

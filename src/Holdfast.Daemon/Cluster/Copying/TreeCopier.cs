@@ -157,6 +157,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a share; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
         if (problem is null && _lastProblem is not null) services.Log.Info("cluster", "copying a share again", ("share", _tree.Share), ("node", NameOf(_tree.Node)));
         services.Copies.NoteProblem(_tree, _assignment.Store, problem);
+        services.Copies.NoteFollowing(_tree, _assignment.Store, hasOrigin);
         (_lastProblem, _isCurrent, _hasReadOrigin) = (problem, hasOrigin, _hasReadOrigin || hasOrigin);
         return problem is null;
     }

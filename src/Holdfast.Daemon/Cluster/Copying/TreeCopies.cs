@@ -134,6 +134,7 @@ internal sealed class TreeCopies
     private readonly Dictionary<(TreeId Tree, string Store), (RunProgress Progress, long Before)> _growing = [];
     private readonly HashSet<string> _doubted = new(StringComparer.Ordinal);
     private readonly Dictionary<(TreeId Tree, string Store), string> _problems = [];
+    private readonly Dictionary<(TreeId Tree, string Store), DateTimeOffset> _following = [];
     private readonly HashSet<string> _damaged = new(StringComparer.Ordinal);
 
     /// <summary>Reads the list.</summary>
@@ -198,6 +199,22 @@ internal sealed class TreeCopies
             if (problem is null) _problems.Remove((tree, store));
             else _problems[(tree, store)] = problem;
         }
+    }
+
+    /// <summary>Notes whether the last update of a copy got all changes from its origin.</summary>
+    public void NoteFollowing(TreeId tree, string store, bool isFollowing)
+    {
+        lock (_gate)
+        {
+            if (isFollowing) _following.TryAdd((tree, store), _time.GetUtcNow());
+            else _following.Remove((tree, store));
+        }
+    }
+
+    /// <summary>Since when each update of a copy got all changes from its origin; null if the last one did not.</summary>
+    public DateTimeOffset? FollowsSince(TreeId tree, string store)
+    {
+        lock (_gate) return _following.TryGetValue((tree, store), out var since) ? since : null;
     }
 
     /// <summary>Whether damage was noted since the last call.</summary>

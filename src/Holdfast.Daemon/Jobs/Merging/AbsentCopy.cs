@@ -15,6 +15,9 @@ internal sealed record AbsentCopy(
     /// <summary>Whether a local store has its current state. Only versions are fetched then.</summary>
     public bool IsHere { get; init; }
 
+    /// <summary>The last time at which the local copies may have missed a state that other holders got.</summary>
+    public DateTimeOffset? Interrupted { get; init; }
+
     /// <summary>The other nodes that have a copy of it.</summary>
     public IReadOnlyList<CopyHolder> Holders { get; init; } = [];
 

@@ -14,6 +14,7 @@ internal static class BalanceFindings
     public const string VersionNotMerged = "version-not-merged";
     public const string RowsRejected = "rows-rejected";
 
+    private const string RowsWaiting = "rows-waiting";
     private const string Removed = "merged-rows-removed";
 
     // Fewer may be games that are under way, or an application that cleans up.
@@ -48,9 +49,15 @@ internal static class BalanceFindings
         static (string, string?, TreePath) KeyOf(Finding finding) => (finding.Code, finding.Store, finding.Path);
     }
 
+    /// <summary>Whether the finding about the overdue rows of a machine is acknowledged or snoozed.</summary>
+    public static bool IsAcknowledged(WaitingRows rows, IEnumerable<KnownFinding> open, DateTimeOffset now) =>
+        open.Any(known =>
+            known.Finding.Code == RowsWaiting && known.Finding.Path == Describe(rows).Path && !known.IsActive(now)
+        );
+
     public static Finding Describe(WaitingRows rows) =>
         new(
-            "rows-waiting",
+            RowsWaiting,
             Severity.Warning,
             rows.Machine is null ? TreePath.Root : TreePath.From(rows.Machine),
             $"rows are not merged: {rows.Reason}",

@@ -7,6 +7,7 @@ namespace Holdfast.Daemon.Jobs.Merging;
 /// <summary>Collects the <see cref="MergeRecord"/> of a run, beginning with that of the run before.</summary>
 internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
 {
+    private const long MaxGapBytes = 256_000_000;
     private readonly Dictionary<string, FileRecord> _files = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _fetched = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<long>> _versions = new(StringComparer.Ordinal);
@@ -100,11 +101,40 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             IsOpen = !isMerged || report.Refused > 0,
             IsExcluded = isMerged && report is { IsUnmerged: true, Refused: 0 },
             UnreadAfter = known?.UnreadAfter ?? (isCopy && mayHaveLost ? known?.Modified ?? 0 : null),
+            HasOnlyGap = known is { HasOnlyGap: true, UnreadAfter: not null } && !mayHaveLost,
             Duplicates = report.Duplicates,
             Rejected = report.Rejected - report.RejectedChanges,
         };
         if (!isMerged)
             Wait(path, isCopy, report.Waiting, report.Problem!);
+    }
+
+    /// <summary>Notes that the copy of a database was not updated for a while since the last run.</summary>
+    public void NoteGap(TreePath path)
+    {
+        var key = MergeRecord.KeyOf(path);
+        if (
+            _files.GetValueOrDefault(key) is { UnreadAfter: null, IsOther: false } file
+            && _known.GetValueOrDefault(key) is { } known
+            && known.Modified != file.Modified
+        )
+            _files[key] = file with { UnreadAfter = known.Modified, HasOnlyGap = true };
+    }
+
+    /// <summary>Chooses the states of a database on another holder that have to be read.</summary>
+    public IEnumerable<Entry> ChooseUnread(TreePath path, IEnumerable<Entry> states)
+    {
+        var (unread, all) = (FindUnread(path)!, states.DistinctBy(one => one.Mtime).OrderBy(one => one.Mtime).ToList());
+        var between = all.FindAll(state => state.Mtime > unread.From && state.Mtime < unread.Until);
+        if (!Find(path)!.HasOnlyGap)
+            return between;
+        // Each is fetched as a whole, and every restart leaves a gap. A database that has shrunk has likely lost games.
+        var step = (between.Sum(state => state.Size) / MaxGapBytes) + 1;
+        var largest = all.Zip(all.Skip(1))
+            .Where(pair => pair.Second.Size < pair.First.Size)
+            .Select(pair => pair.First)
+            .ToHashSet();
+        return between.Where((state, i) => (i + 1) % step == 0 || largest.Contains(state));
     }
 
     /// <summary>The times between which the versions of a database on other holders have to be read; null for none.</summary>

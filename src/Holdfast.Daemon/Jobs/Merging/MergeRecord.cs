@@ -32,6 +32,9 @@ internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<Mer
     /// <summary>The time after which other nodes may have versions with games that it has lost; null if they have none.</summary>
     public long? UnreadAfter { get; init; }
 
+    /// <summary>Whether it shows no loss, and those versions are read only because its copy was not updated for a while.</summary>
+    public bool HasOnlyGap { get; init; }
+
     public bool Covers(long modified) => Merged.Any(span => span.From <= modified && modified <= span.Until);
 }
 
@@ -238,6 +241,7 @@ internal sealed record MergeRecord(
             [
                 .. Waiting
                     .OrderBy(one => one.Since)
+                    .DistinctBy(one => (one.Machine, one.Rows is null ? one.Reason : one.Subject))
                     .Select(one => new ClusterWaitingRow
                     {
                         Machine = one.Machine ?? node,

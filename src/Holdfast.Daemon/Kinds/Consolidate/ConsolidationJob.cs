@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Holdfast.Adapters.Merging;
 using Holdfast.Daemon.Configuration;
@@ -20,6 +21,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
 
     // Runs to several destinations of an archive compare at the same time, and would remove each other's notes.
     private readonly SemaphoreSlim _comparing = new(1, 1);
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _began = new(StringComparer.Ordinal);
 
     /// <summary>Finds the data of other nodes of which no local store has a copy; null outside of a cluster.</summary>
     public IAbsentCopies? Cluster { get; init; }
@@ -46,10 +48,12 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
                 Notices = recovery?.Notices ?? [],
                 Protected = [.. recovery?.Protected ?? []],
                 Search = search,
+                LastBegan = _began.GetValueOrDefault(run.Job.Name),
             };
             try
             {
                 var ended = await merging.RunAsync(before, cancellation);
+                if (run.Record.Trigger != RunTrigger.Plan) _began[run.Job.Name] = run.Record.Started;
                 RecoveredMachine.UnmarkIfResumed(config);
                 return ended;
             }

@@ -20,10 +20,13 @@ internal sealed partial class MergeRun
         CancellationToken cancellation
     )
     {
-        foreach (var path in files.Where(path => _balance.FindUnread(path) is not null))
+        var here = trees.Where(one => one.IsHere).ToLookup(one => TreePath.From(one.Directory));
+        foreach (var path in files)
         {
-            if (trees.FirstOrDefault(one => one.IsHere && path.IsBelow(TreePath.From(one.Directory))) is not { } tree)
+            if (path.AndAbove().SelectMany(above => here[above]).FirstOrDefault() is not { } tree)
                 continue;
+            if (tree.Interrupted >= LastBegan)
+                _balance.NoteGap(path);
             var online = tree with { Holders = [.. tree.Holders.Where(holder => holder.IsOnline)] };
             if (online.Holders.Count > 0 || tree.Holders.Count == 0)
                 await FetchVersionsAsync(
@@ -50,8 +53,7 @@ internal sealed partial class MergeRun
                     continue;
                 var request = new ListRequest(Scope.Of([new ScopeItem(file, false)]), FilterSet.Empty);
                 var all = await states.ListAsync(request, cancellation).ToListAsync(cancellation);
-                var between = all.Where(state => state.Mtime > unread.From && state.Mtime < unread.Until);
-                if (!await MergeStatesAsync(path, states, between, cancellation))
+                if (!await MergeStatesAsync(path, states, _balance.ChooseUnread(path, all), cancellation))
                     return;
                 (isRead, reached) = (true, all.Select(one => one.Mtime).Append(reached ?? unread.From).Max());
             }

@@ -50,6 +50,9 @@ internal sealed partial class MergeRun(
     /// <summary>The merged databases that may have copies. The run throws <see cref="LostTargetsException"/> for them.</summary>
     public IReadOnlyList<string> Protected { get; init; } = [];
 
+    /// <summary>When the last complete run of this process began.</summary>
+    public DateTimeOffset LastBegan { get; init; }
+
     /// <summary>The search that follows a recovery; null if there is none.</summary>
     public CopySearch? Search { get; set; }
 
@@ -515,7 +518,8 @@ internal sealed partial class MergeRun(
         var ended = run.Record with
         {
             State =
-                merged.HasProblems || overdue.Exists(one => !named.Contains(one.Path))
+                merged.HasProblems
+                || overdue.Exists(one => !named.Contains(one.Path) && !BalanceFindings.IsAcknowledged(one, open, now))
                     ? RunState.Partial
                     : RunState.Succeeded,
             Tally = merged.Tally,

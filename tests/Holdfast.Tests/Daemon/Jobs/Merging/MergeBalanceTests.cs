@@ -134,6 +134,38 @@ public sealed class MergeBalanceTests
         Assert.Equal((25, 45), (record.Merged, record.Most));
     }
 
+    [Theory]
+    [InlineData(1_000, new long[] { 2, 3, 4, 5, 6, 7 })]
+    [InlineData(100_000_000, new long[] { 3, 4, 7 })]
+    [InlineData(11_000_000_000, new long[] { 3 })]
+    public void After_a_gap_large_versions_are_sampled_and_the_one_before_a_shrinking_is_read(
+        long size,
+        long[] expected
+    )
+    {
+        var report = new MergeReport
+        {
+            Database = Database,
+            Modified = 1,
+            IsContinued = true,
+        };
+        var balance = new MergeBalance(Run(null, first => first.Add("copies", report, isCopy: true)), _time);
+        balance.Add("copies", report with { Modified = 8 }, isCopy: true);
+        var states = Enumerable
+            .Range(1, 8)
+            .Select(time => new Entry
+            {
+                Path = Database,
+                Kind = EntryKind.File,
+                Mtime = time,
+                Size = time == 3 ? size + 1 : size,
+            });
+
+        balance.NoteGap(Database);
+
+        Assert.Equal(expected, balance.ChooseUnread(Database, states).Select(state => state.Mtime));
+    }
+
     private MergeRecord Run(MergeRecord? before, Action<MergeBalance> work)
     {
         var balance = new MergeBalance(before, _time);
