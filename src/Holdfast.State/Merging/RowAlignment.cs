@@ -45,20 +45,22 @@ internal static class RowAlignment
         void PairSimilar()
         {
             var (unpaired, free) = (Unpaired(), Free());
-            var isInPlace = unpaired.SequenceEqual(free);
+            if (unpaired.SequenceEqual(free))
+            {
+                foreach (var (i, other) in unpaired.Zip(FindOrder(before, after, unpaired)))
+                    found[i] = other;
+                return;
+            }
             // A column that has the same value at each position may only number the rows.
             var varying = Enumerable
-                .Range(0, isInPlace ? 0 : before[0].Length)
+                .Range(0, before[0].Length)
                 .Where(column => before.Zip(after).Any(rows => rows.First[column] != rows.Second[column]))
                 .ToArray();
             foreach (var i in unpaired.TakeWhile(_ => free.Count > 0))
             {
-                var best = isInPlace ? i : free.MaxBy(other => Compare(i, other));
+                var best = free.MaxBy(other => Compare(i, other));
                 var common = Compare(i, best);
-                if (
-                    !isInPlace
-                    && (common == 0 || unpaired.Exists(rival => found[rival] < 0 && Compare(rival, best) > common))
-                )
+                if (common == 0 || unpaired.Exists(rival => found[rival] < 0 && Compare(rival, best) > common))
                     continue;
                 found[i] = best;
                 free.Remove(best);
@@ -88,6 +90,38 @@ internal static class RowAlignment
         && before.DistinctBy(row => HashOf(row.Where((_, column) => !identity.Contains(column)))).Skip(1).Any()
             ? [.. Enumerable.Range(0, before.Count)]
             : null;
+
+    // Changed rows stay in their places, unless columns that work as a key give an order with more values in common.
+    private static int[] FindOrder(List<uint[]> before, List<uint[]> after, List<int> rows)
+    {
+        if (rows.Count < 2)
+            return [.. rows];
+        int[] unchanged =
+        [
+            .. Enumerable.Range(0, before[0].Length).Where(column => SumOf(before, column) == SumOf(after, column)),
+        ];
+        return unchanged
+            .Select(column => new[] { column })
+            .Append(unchanged)
+            .Select(PairBy)
+            .OfType<int[]>()
+            .Prepend([.. rows])
+            .MaxBy(order => rows.Zip(order).Sum(pair => CountCommon(before[pair.First], after[pair.Second])))!;
+
+        ulong SumOf(List<uint[]> state, int column) =>
+            rows.Aggregate(0UL, (sum, row) => sum + SqlValue.Mix(state[row][column]));
+
+        // Null unless the columns identify each row in both states.
+        int[]? PairBy(int[] key)
+        {
+            ulong KeyOf(uint[] row) => HashOf(key.Select(column => row[column]));
+            if (before.DistinctBy(KeyOf).Count() < before.Count)
+                return null;
+            var places = rows.DistinctBy(row => KeyOf(after[row])).ToDictionary(row => KeyOf(after[row]));
+            int[] order = [.. rows.Select(row => places.GetValueOrDefault(KeyOf(before[row]), -1))];
+            return order.Contains(-1) ? null : order;
+        }
+    }
 
     private static ulong HashOf(IEnumerable<uint> values) =>
         values.Aggregate(1UL, (hash, value) => SqlValue.Mix(hash + value));

@@ -124,6 +124,38 @@ public sealed class MergedReferencesTests : IDisposable
         Assert.Equal(["1K", "2Q!", "3J"], Query("SELECT n || card || coalesce(note, '') FROM cards ORDER BY n"));
     }
 
+    [Theory]
+    [InlineData("n, card, score + 100 FROM old ORDER BY n DESC", "2K120 3Q!130 4J140")]
+    [InlineData("n, card, 50 - score FROM old ORDER BY n DESC", "2K30 3Q!20 4J10")]
+    [InlineData("n, card, 50 - score FROM old ORDER BY n", "2K30 3Q!20 4J10")]
+    [InlineData("n, lower(card), score + 1 FROM old ORDER BY card", "2k21 3q!31 4j41")]
+    public void Edits_stay_with_their_rows_when_the_source_saves_all_of_them_again(string rows, string expected)
+    {
+        InSource(
+            """
+            CREATE TABLE cards (id INTEGER PRIMARY KEY, game_id REFERENCES games, n, card, score, note);
+            INSERT INTO cards (game_id, n, card, score)
+            VALUES ('a', 1, 'A', 10), ('a', 2, 'K', 20), ('a', 3, 'Q', 30), ('a', 4, 'J', 40);
+            """
+        );
+        _lab.Merge();
+        InMerged("UPDATE cards SET note = '!' WHERE n = 3; DELETE FROM cards WHERE n = 1");
+        InSource(
+            $"""
+            CREATE TEMP TABLE old AS SELECT * FROM cards;
+            DELETE FROM cards;
+            INSERT INTO cards (game_id, n, card, score) SELECT game_id, {rows}
+            """
+        );
+
+        _lab.Merge();
+
+        Assert.Equal(
+            expected.Split(' '),
+            Query("SELECT n || card || coalesce(note, '') || score FROM cards ORDER BY n")
+        );
+    }
+
     [Fact]
     public void A_value_that_both_have_changed_is_kept_aside()
     {
