@@ -25,6 +25,10 @@ public sealed record FileSet
     /// <summary>Path of the file that was written last; null when there is none.</summary>
     public string? Newest { get; init; }
 
+    /// <summary>When the status of that file last changed, in nanoseconds. It only identifies a version; 0 if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long NewestChanged { get; init; }
+
     /// <summary>Its files, unless there are more than <see cref="MaxNames"/>.</summary>
     public IReadOnlyList<SetFile> Names { get; init => field = value ?? []; } = [];
 
@@ -89,6 +93,10 @@ public sealed record SetReport
     /// <summary>A file that has other content with the same size and time, so that the id of the set hides it; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Rewritten { get; init; }
+
+    /// <summary>A file that was put in place after the newest one, with an earlier time; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Backdated { get; init; }
 
     /// <summary>Hooks of the node that can make a new set.</summary>
     public IReadOnlyList<string> Hooks { get; init => field = value ?? []; } = [];

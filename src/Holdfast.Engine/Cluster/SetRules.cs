@@ -106,7 +106,7 @@ public static class SetRules
         ArgumentNullException.ThrowIfNull(delivery);
         var offers = delivery.OffersAmong(sets);
         var complete = offers
-            .Where(set => set.IsPresent && Explain(set.Report, quiet, marker) is null)
+            .Where(set => set.IsPresent && Explain(set.Report, quiet, marker, delivery.Set) is null)
             .OrderBy(set => set.Report.Age)
             .ThenBy(set => set.Node.Id, StringComparer.Ordinal);
         if (complete.FirstOrDefault() is not { } newest || newest.Report.Set!.Id == delivery.Set?.Id)
@@ -122,7 +122,11 @@ public static class SetRules
     }
 
     /// <summary>Why a share has no complete set; null when it has one.</summary>
-    public static string? Explain(SetReport report, TimeSpan quiet, string? marker)
+    /// <param name="report">What its node reports.</param>
+    /// <param name="quiet">How long nothing must have changed.</param>
+    /// <param name="marker">Name of the file that is written last; null for any.</param>
+    /// <param name="present">The set that is distributed now. Its marker completes no other set.</param>
+    public static string? Explain(SetReport report, TimeSpan quiet, string? marker, FileSet? present = null)
     {
         ArgumentNullException.ThrowIfNull(report);
         if (report.Set is not { } set)
@@ -135,6 +139,9 @@ public static class SetRules
             return $"files changed {HumanFormat.Time(report.Quiet)} ago";
         if (report.IsBeingChecked)
             return "its files are being checked";
+        var hasOldMarker = marker is not null && set.NewestChanged == present?.NewestChanged && set.Id != present.Id;
+        if (hasOldMarker && report.Backdated is { } late)
+            return $"{late} was put there after {marker}; write that again once the set is complete";
         var last = set.Names.FirstOrDefault(file => file.Path == set.Newest)?.Mtime;
         var newest = set.Names.Where(file => last is not null && file.Mtime == last).Select(file => file.Path);
         return marker is null || newest.Append(set.Newest).Any(path => path?[(path.LastIndexOf('/') + 1)..] == marker)

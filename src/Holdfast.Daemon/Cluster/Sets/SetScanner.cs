@@ -22,6 +22,7 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, TimePro
     private Dictionary<TreePath, TrackedFile> _files = [];
     private SetListing? _listing;
     private string? _problem;
+    private string? _backdated;
     private long _shareChanges = -1;
     private long _changes;
     private long _listedChanges;
@@ -98,13 +99,18 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, TimePro
         (_shareChanges, _listedChanges) = (share.Changes, Interlocked.Read(ref _changes));
         var (files, oldest) = (new Dictionary<TreePath, TrackedFile>(), new PriorityQueue<Entry, long>());
         var now = time.GetUtcNow();
-        ((long, long, long) Order, TreePath Path)? last = null;
+        ((long, long, long) Order, Entry File)? last = null;
+        Entry? changed = null;
         var maxNames = delivery.FileQuiet is null ? FileSet.MaxNames : FileSet.MaxCombined;
         try
         {
             await using var store = await OpenAsync(cancellation);
             var listing = await SetListing.ReadAsync(store, maxNames, Found, cancellation);
-            _listing = listing with { Set = listing.Set with { Newest = last?.Path.ToString() } };
+            _listing = listing with
+            {
+                Set = listing.Set with { Newest = last?.File.Path.ToString(), NewestChanged = last?.File.Ctime ?? 0 },
+            };
+            _backdated = changed?.Ctime > last?.File.Ctime ? changed.Path.ToString() : null;
             foreach (var (entry, _) in oldest.UnorderedItems)
                 Track(entry).IsAmongOldest = true;
             foreach (var link in files.Values.Where(file => !file.Entry.IsFile))
@@ -127,7 +133,9 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, TimePro
                 Track(entry).IsAmongOldest = false;
             var listed = now - time.GetElapsedTime(files.GetValueOrDefault(entry.Path)?.Listed ?? began, began);
             if (OrderOf(entry, listed) is var order && !(order.CompareTo(last?.Order ?? order) < 0))
-                last = (order, entry.Path);
+                last = (order, entry);
+            if (!(entry.Ctime <= changed?.Ctime))
+                changed = entry;
             if (entry.IsFile)
                 oldest.Enqueue(entry, ~entry.Mtime);
             if (oldest.Count > MaxOldest)
@@ -268,6 +276,7 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, TimePro
                 Names = [.. set.Names.Select(file => Of(_files[file.ToTreePath()]))],
                 Oldest = set.HasNames ? [] : [.. _files.Values.Where(file => file.IsAmongOldest).Select(Of)],
             },
+            Backdated = _backdated,
             IsBeingChecked = _files.Values.Any(file => !file.IsChecked),
             Rewritten = _files
                 .Values.FirstOrDefault(file => file.Hash is not null && !file.Hash.Equals(file.FirstHash))

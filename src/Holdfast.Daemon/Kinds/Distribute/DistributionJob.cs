@@ -177,8 +177,9 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         if (missing > 0) text += $"; missing on {string.Join(", ", lacking.Where(one => !one.IsExpected).Select(one => $"{one.Name} ({one.Reason})"))}";
         text += string.Concat(
             from offer in delivery.OffersAmong(known.Sets)
-            where offer.IsPresent && !set.IsCombined && offer.Report.Set is { Files: > 0 } files && files.Id != set.Id && offer.Report.Age < ages.Newest
-            let reason = SetRules.Explain(offer.Report, options.Quiet, options.Marker)
+            where offer.IsPresent && !set.IsCombined && offer.Report.Set is { Files: > 0 } files && files.Id != set.Id
+                && (offer.Report.Age < ages.Newest || offer.Node.Id == delivery.Origin)
+            let reason = SetRules.Explain(offer.Report, options.Quiet, options.Marker, set)
             where reason is not null
             select $"; the next one on {offer.Node.Name} is not complete: {reason}");
         text += string.Concat(others.Select(finding => $"; {finding.Message}"));

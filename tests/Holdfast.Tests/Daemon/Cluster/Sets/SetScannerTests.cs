@@ -79,6 +79,33 @@ public sealed class SetScannerTests : IDisposable
         Assert.Equal(reason, SetRules.Explain(await LookAsync(scanner), TimeSpan.Zero, "_SUCCESS"));
     }
 
+    [Fact]
+    public async Task A_marker_completes_only_one_set()
+    {
+        var (scanner, path) = (Scanner("marker: _SUCCESS"), Path.Combine(_directory.Path, "a.bin"));
+        Write("a.bin", "b.bin");
+        AfterAll(() => Change(scanner, "_SUCCESS"));
+        var first = (await LookAsync(scanner)).Set;
+
+        AfterAll(() => Change(scanner, "a.bin"));
+        File.SetLastWriteTimeUtc(path, DateTime.UtcNow.AddMinutes(-5));
+        Assert.StartsWith("a.bin was put there after _SUCCESS", await ExplainAsync());
+
+        AfterAll(() => Change(scanner, "_SUCCESS"));
+        Assert.Null(await ExplainAsync());
+
+        async Task<string?> ExplainAsync() =>
+            SetRules.Explain(await LookAsync(scanner), TimeSpan.Zero, "_SUCCESS", first);
+
+        // The clock of files is coarse.
+        void AfterAll(Action write)
+        {
+            DateTime Newest() => Directory.GetFiles(_directory.Path).Max(File.GetLastWriteTimeUtc);
+            for (var before = Newest(); Newest() <= before; )
+                write();
+        }
+    }
+
     [Theory]
     [InlineData("one", null)]
     [InlineData("two", "model.bin")]
