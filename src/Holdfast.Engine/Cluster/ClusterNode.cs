@@ -81,6 +81,9 @@ public sealed record ClusterNode
     /// <summary>Whether it has said that it is about to stop for good.</summary>
     public bool IsLeaving { get; init; }
 
+    /// <summary>Whether two machines use its identity. An ephemeral node stays active, so that its data is still copied.</summary>
+    public bool IsCloned { get; init; }
+
     /// <summary>Whether its stores count as durable.</summary>
     public bool IsDurable => Role != NodeRole.Ephemeral;
 

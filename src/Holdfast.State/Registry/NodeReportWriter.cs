@@ -48,7 +48,12 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
         // Certificates name times of the clock that issued them. This time is the registry's own.
         if (node.Reported is { } reported && transaction.Time.Since(reported) > Patience.CertificateOf(node.Role)) throw new RegistryException("The certificate of this node has expired. Join again with a new token: holdfast cluster join --again", RegistryRefusal.Revoked);
         if (node.State == NodeState.Suspended) return ReportResult.Suspended;
-        if (node.IsCloned) return ReportResult.MustJoinAgain;
+        if (node.IsCloned)
+        {
+            // Its machines have not vanished.
+            await _session.ExecuteAsync("UPDATE nodes SET clock_seen = $2 WHERE id = $1", report.Node, clock);
+            return ReportResult.MustJoinAgain;
+        }
         var sessions = SessionHistory.Parse(node.Sessions);
         var kind = sessions.Add(report.Session, report.Number);
         if (kind == ReportKind.Cloned) return await SeparateAsync(node.Role, sessions);

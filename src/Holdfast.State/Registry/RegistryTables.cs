@@ -231,6 +231,7 @@ internal static class RegistryTables
         IsLeaving = row.Flag(7),
         Joined = row.Clock(8),
         Seen = row.ClockOrNull(9),
+        IsCloned = row.Int64(12) == 2,
         Inherits = ReadInherits(row, 13),
     };
 }

@@ -124,7 +124,9 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
         clone.Clone(first);
         await clone.StartAsync();
         foreach (var machine in new[] { first, clone }) await machine.UntilLoggedAsync("holdfast cluster join --again", $"{machine.Name} to be told what to do");
-        if (role == "storage") Assert.Contains((await hub.ReadAsync()).Nodes, node => node is { Name: "first", State: "suspended" });
+        var shown = await hub.ReadAsync();
+        Assert.Contains(shown.Nodes, node => node is { Name: "first", State: "suspended" });
+        Assert.Contains(shown.Trees, tree => tree is { Node: "first", State: "at_risk", Current: 0 });
 
         foreach (var machine in new[] { first, clone })
         {

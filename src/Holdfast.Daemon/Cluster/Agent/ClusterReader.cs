@@ -38,8 +38,9 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         var stores = (await registry.StoresAsync(cancellation)).ToLookup(one => one.Node, one => one.Store);
         var names = view.Nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
         var trees = new List<ClusterTreeRow>();
-        foreach (var tree in await registry.TreesAsync(time.GetUtcNow(), cancellation))
+        foreach (var known in await registry.TreesAsync(time.GetUtcNow(), cancellation))
         {
+            var tree = HasClones(names.GetValueOrDefault(known.Tree.Node), identity.Id) ? OfClones(known) : known;
             var files = tree.FilesAtRisk > 0 ? await registry.FilesAtRiskAsync(tree.Tree, MaxFiles, cancellation) : [];
             trees.Add(Tree(tree, files, names, identity.Id));
         }
@@ -56,6 +57,17 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
             Trees = [.. trees.OrderBy(tree => Array.IndexOf(Order, tree.State)).ThenBy(tree => tree.Node, StringComparer.Ordinal).ThenBy(tree => tree.Share, StringComparer.Ordinal)],
         };
     }
+
+    private bool HasClones(ClusterNode? node, string reader) => node is { IsCloned: true } && !IsSilent(node, reader);
+
+    // Their reports are not taken, so it is not known what they have written.
+    private static TreeStatus OfClones(TreeStatus tree) => tree with
+    {
+        Current = 0,
+        IsUnknown = true,
+        IsUnreadable = true,
+        Reason = "two machines use the identity of its node; on both, run with a new token: holdfast cluster join --again",
+    };
 
     // Other nodes do not ask the registry. What the daemon last heard is newer than what it keeps in its file.
     private ClusterRow Others(ClusterIdentity identity)
@@ -108,7 +120,8 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         Name = node.Name,
         Role = node.Role.ToString().ToLowerInvariant(),
         State = node.State is NodeState.Draining or NodeState.Suspended ? node.State.ToString().ToLowerInvariant()
-            : node.Seen is not { } seen ? "never_seen" : now - seen > Silence ? "silent" : node.IsLeaving ? "leaving" : "online",
+            : node.Seen is not { } seen ? "never_seen" : now - seen > Silence ? "silent"
+            : node.IsCloned ? "suspended" : node.IsLeaving ? "leaving" : "online",
         Seen = node.Seen,
         Zone = node.Zone,
         Addresses = node.Addresses,
