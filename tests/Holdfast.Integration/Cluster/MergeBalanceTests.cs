@@ -70,6 +70,35 @@ public sealed class MergeBalanceTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
+    public async Task Copies_are_merged_before_they_are_forgotten_and_stay_while_games_wait()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "game", 30);
+        ClusterMachine.Run("sqlite3", spot.At("games/old.db"), "CREATE TABLE games AS SELECT 'x' AS game_id");
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        await spot.Daemon!.KillAsync();
+        Assert.Equal(0, (await hub.RunAsync("cluster", "revoke", "spot", "--force")).Code);
+        var node = Path.GetFileName(Assert.Single(Directory.GetDirectories(hub.At("copies"), "spot.*")));
+        string[] forget = ["cluster", "forget", node, "--force"];
+        Assert.Contains(
+            "paused: rows that it has not merged are lost",
+            (await hub.RunAsync([.. forget, "--dry-run"])).Output
+        );
+        Assert.Equal(0, (await hub.RunAsync("resume", "merge")).Code);
+
+        var refused = await hub.RunAsync([.. forget, "--yes"]);
+
+        Assert.Equal(2, refused.Code);
+        Assert.Contains("has not merged everything: old.db", refused.Error);
+        Assert.Equal(30, Assert.Single((await hub.ReadAsync()).Balances).Merged);
+        Assert.Equal(0, (await hub.RunAsync("pause", "merge")).Code);
+        Assert.Equal(0, (await hub.RunAsync([.. forget, "--yes"])).Code);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
     public async Task Versions_that_were_lost_with_their_copy_are_not_waited_for()
     {
         var hub = await StartHubAsync("target-full: 98%", "copies");

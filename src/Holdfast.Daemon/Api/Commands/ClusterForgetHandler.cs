@@ -29,14 +29,17 @@ internal static class ClusterForgetHandler
         }
         var states = trees.ToDictionary(one => one.Tree.Id, one => CopyRules.StatesOf(one.Tree, one.Copies));
         var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', states.SelectMany(tree => tree.Value.Prepend(tree.Key.ToString())))))[..8]);
+        var merge = new FinalMerge(call, [.. states.Keys]);
         if (call.Option("shown") is not { } shown)
         {
             var shares = new List<ForgottenShareRow>();
             foreach (var (tree, copies) in trees) shares.Add(await DescribeAsync(call, tree, copies, nodes, cancellation));
             await call.RowAsync(new ClusterForgetRow { Node = node, Seen = nodes.GetValueOrDefault(id)?.Seen, Shares = shares, Shown = digest }, RowJson.Default.ClusterForgetRow, cancellation);
+            await merge.AnnounceAsync(cancellation);
             if (call.Has("dry-run")) return ExitCode.Done;
         }
         else if (shown != digest) throw new UsageException("the copies have changed since they were shown; run the command again");
+        await merge.RunAsync(cancellation);
         if (await registry.ForgetAsync(states, call.Has("force"), cancellation) is { } refusal) throw new UsageException($"{node}: {refusal}");
         await call.NoteAsync("cluster forget", $"{node}: {string.Join(", ", trees.Select(one => one.Tree.Id.Share))}");
         await call.Sink.OutputAsync("The nodes that hold these copies remove them now; those that are away do so when they are back. See: holdfast cluster nodes", cancellation);

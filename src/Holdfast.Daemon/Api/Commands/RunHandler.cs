@@ -47,7 +47,8 @@ internal static class RunHandler
         new JobSwitches(services.Config.StateDirectory).Load(name) is { Switch: JobSwitch.Paused, Until: null }
         && await services.State.Runs.ListAsync(name, 1, cancellation) is [];
 
-    private static async Task<IReadOnlyList<RunRecord>> OneAsync(CommandCall call, string name, CancellationToken cancellation)
+    /// <summary>Runs one job, and shows its progress.</summary>
+    public static async Task<IReadOnlyList<RunRecord>> OneAsync(CommandCall call, string name, CancellationToken cancellation)
     {
         // A backup writes to all destinations at the same time, each with its own progress.
         var reporters = new ConcurrentBag<ProgressReporter>();

@@ -1,0 +1,68 @@
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.Scheduling;
+using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Api.Commands;
+
+/// <summary>Merges the databases of trees before their copies are removed.</summary>
+internal sealed class FinalMerge(CommandCall call, IReadOnlyList<TreeId> trees)
+{
+    private HoldfastConfig Config => call.Services.Config;
+
+    private IEnumerable<JobConfig> Jobs =>
+        Config.Jobs.Where(job =>
+            job.Kind == JobKind.Consolidate
+            && SharedData.CopiesOf(Config, job) is var (share, _)
+            && trees.Any(tree => HostTree.WholeShareOf(tree.Share) == share)
+        );
+
+    /// <summary>Says what happens to rows that are not merged yet.</summary>
+    public async Task AnnounceAsync(CancellationToken cancellation)
+    {
+        foreach (var job in Jobs)
+            await call.Sink.OutputAsync(
+                IsPaused(job)
+                    ? $"The job {job.Name} is paused: rows that it has not merged are lost with these copies."
+                    : $"The job {job.Name} merges these copies once more before they are removed.",
+                cancellation
+            );
+    }
+
+    /// <summary>Runs the jobs that are not paused.</summary>
+    /// <exception cref="UsageException">Rows of the trees are not merged.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        foreach (var job in Jobs.Where(job => !IsPaused(job)))
+        {
+            var began = call.Services.Time.GetUtcNow();
+            var run = (await RunHandler.OneAsync(call, job.Name, cancellation))[^1];
+            var record = MergeRecord.Read(Config, job);
+            if ((record?.Counted >= began ? FindUnmerged(record, run) : run.Message ?? "it failed") is { } reason)
+                throw new UsageException(
+                    $"nothing was removed, because the job {job.Name} has not merged everything: {reason}. "
+                        + "Correct that, or give those rows up: acknowledge the finding, or pause the job"
+                );
+        }
+    }
+
+    private string? FindUnmerged(MergeRecord record, RunRecord run)
+    {
+        if (record.Waiting.FirstOrDefault(rows => !rows.IsAcknowledged && IsInTrees(rows.Subject)) is { } waiting)
+            return waiting.Reason;
+        var open = record.Files.FirstOrDefault(file => file.Value.IsOpen && IsInTrees(file.Key)).Key;
+        return open is not null && run.State != RunState.Succeeded ? $"{open} has rejected rows" : null;
+    }
+
+    private bool IsInTrees(string path) =>
+        path.Split('/') is [var node, var share, ..]
+        && trees.Any(tree =>
+            tree.Share == share && node.EndsWith(ClusterNode.ShortId(tree.Node), StringComparison.Ordinal)
+        );
+
+    private bool IsPaused(JobConfig job) =>
+        new JobSwitches(Config.StateDirectory).Load(job.Name) is { Switch: not JobSwitch.On } switched
+        && !(switched.Until <= call.Services.Time.GetUtcNow());
+}
