@@ -53,6 +53,19 @@ public static class DatabaseFiles
         _ => null,
     };
 
+    /// <summary>Bytes of the header of a database.</summary>
+    public const int HeaderSize = 100;
+
+    /// <summary>Bytes of the pages that are not free; null if the header is not that of a database.</summary>
+    /// <param name="header">The first bytes of a file.</param>
+    /// <param name="size">Its size.</param>
+    public static long? UsedBytes(ReadOnlySpan<byte> header, long size)
+    {
+        const int freePagesAt = 36;
+        if (header.Length < HeaderSize || !header.StartsWith(Magic)) return null;
+        return size - (PageSizeIn(header) * (long)BinaryPrimitives.ReadUInt32BigEndian(header[freePagesAt..]));
+    }
+
     /// <summary>The name of the database that a name would belong to; null when it can belong to none.</summary>
     public static TreePath? OwnerOf(TreePath path)
     {

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -71,7 +72,10 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                 .ToListAsync(cancellation);
             var isUnfinished =
                 versions is [var only] && await IsUnfinishedAsync(plan, file, only.Version, cancellation);
-            if (plan.Planner.PlanChange(await plan.MeasureAsync(versions, cancellation), isUnfinished) is { } verdict)
+            if (
+                plan.Planner.PlanChange(await plan.MeasureAsync(versions, cancellation), isUnfinished) is { } verdict
+                && (isUnfinished || !await HasLostRowsAsync(store, verdict.Version, versions[^1].Version, cancellation))
+            )
                 expired.Add(verdict);
         }
         if (expired.Count > 0)
@@ -246,6 +250,35 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         IAsyncEnumerable<BaselineEntry> rows,
         CancellationToken cancellation
     ) => await rows.DistinctBy(row => row.Path).Where(new MisleadingCopies(plan).HasAsync).ToListAsync(cancellation);
+
+    // A database keeps its size when rows are deleted.
+    private static async Task<bool> HasLostRowsAsync(
+        IStore store,
+        TrashedVersion version,
+        TrashedVersion next,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            return await MeasureAsync(version) is { } before
+                && VersionSpacing.IsMassDeletion(before, await MeasureAsync(next) ?? 0);
+        }
+        // The store is away: the version stays.
+        catch (StoreException)
+        {
+            return true;
+        }
+
+        async Task<long?> MeasureAsync(TrashedVersion one)
+        {
+            await using var reader = await store.GetCapability<IVersionStore>()!.OpenKeptAsync(one.Place, cancellation);
+            return DatabaseFiles.UsedBytes(
+                await reader.ReadStartAsync(DatabaseFiles.HeaderSize, cancellation),
+                one.Was!.Size
+            );
+        }
+    }
 
     // All of the version must be in the file: dumps and images begin alike, and differ further on.
     private static async Task<bool> IsUnfinishedAsync(

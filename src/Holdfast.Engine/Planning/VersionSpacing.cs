@@ -58,6 +58,9 @@ public static class VersionSpacing
         return version.Span.Steady / distance == next.Span.Steady / distance;
     }
 
+    /// <summary>Whether a database has freed so much of the bytes in use that its state before must stay.</summary>
+    public static bool IsMassDeletion(long usedBefore, long usedAfter) => usedAfter < usedBefore - (usedBefore / 20);
+
     /// <summary>Whether a burst begins: after a pause of so many seconds, the second change soon follows the first.</summary>
     public static bool IsBurst(double pause, double gap) => pause >= MinDistance.TotalSeconds && gap * 10 <= pause;
 

@@ -49,7 +49,7 @@ internal sealed class FormerTargets(MergeRule rule, MergePlaces places, MergeNot
                 if (TryInherit(other, note))
                     return $"was renamed to {other}, so {Again} under its name, without the edits made in it";
         }
-        return $"was removed or rolled back, so {Again}, without the application's edits and deletions";
+        return $"was removed or rolled back, so {Again}; the edits and deletions that it lacks are undone";
     }
 
     // Opening a FIFO would block.

@@ -17,7 +17,7 @@ internal sealed class DatabaseCheck
     public const int MaxPages = 1 << 23;
 
     private const int MaxDepth = 20;
-    private const int HeaderSize = 100;
+    private const int HeaderSize = DatabaseFiles.HeaderSize;
     private const int ReservedAt = 20;
     private const int CounterAt = 24;
     private const int PagesAt = 28;
