@@ -14,7 +14,6 @@ namespace Holdfast.Adapters.Captures;
 /// <param name="time">The clock.</param>
 public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state, TimeProvider time) : IDatabaseCapture, IDisposable
 {
-    private const string PlaceName = "captures";
     private const int AtOnce = 2;
     private const int BufferSize = 1 << 20;
 
@@ -24,9 +23,7 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
     // The copies need much room, and checking them much time.
     private readonly SemaphoreSlim _firstCopy = new(1);
     private readonly RestartingCalls _calls = new(LinuxSystemCalls.Instance);
-    private readonly Lazy<string> _place = new(() => PrivateTree.Make(state, PlaceName));
     private readonly KnownDatabases<(string Root, TreePath Path, ulong Inode)> _known = new();
-    private long _made;
 
     /// <summary>How long a copy may stand still.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
@@ -37,12 +34,12 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
     /// </summary>
     internal long MaxHeldAtFirst { get; init; } = 2L << 30;
 
-    /// <summary>Bytes that copies leave free.</summary>
-    internal long Spare { get; init; } = 64L << 20;
+    /// <summary>Where the copies are made.</summary>
+    internal StagingAreas Areas { get; init; } = new(state, "/dev/shm", spare: 64L << 20);
 
     /// <summary>Removes the copies that an earlier process left behind. To be called before the first copy is made.</summary>
     /// <exception cref="IOException">Something could not be removed.</exception>
-    public void Clean() => PrivateTree.RemoveIfThere(state, PlaceName);
+    public void Clean() => Areas.Clean();
 
     /// <inheritdoc/>
     public async ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation)
@@ -109,31 +106,23 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
         HeldDatabase? held = null;
         try
         {
-            var name = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Interlocked.Increment(ref _made)}");
-            var staging = PrivateTree.Make(_place.Value, name);
+            using var area = Areas.Make(size);
+            var (staging, shortage) = (area.Path, area.Shortage);
+            if (shortage is not null && !mayHold) throw shortage;
+            if (await prepare(staging) is not { } request) return null;
+            request = request with { MayHold = mayHold, MayCopy = shortage is null, IsCheckedLater = mayHold && _known.Contains(KeyOf(request.Place)) };
+            var process = CaptureProcess.Start(program, Patience, time);
             try
             {
-                var shortage = FindShortage(staging, size);
-                if (shortage is not null && !mayHold) throw shortage;
-                if (await prepare(staging) is not { } request) return null;
-                request = request with { MayHold = mayHold, MayCopy = shortage is null, IsCheckedLater = mayHold && _known.Contains(KeyOf(request.Place)) };
-                var process = CaptureProcess.Start(program, Patience, time);
-                try
-                {
-                    await process.SendAsync(request.Write());
-                    if (!await process.AnswerAsync(cancellation)) return await OpenCopyAsync(staging, mayHold || request.IsReceived || request.Place.IsUnchecked ? null : request.Place, cancellation);
-                    return held = Hold(process, request, staging);
-                }
-                // It has to be copied.
-                catch (CaptureException failure) when (failure.Fault == CaptureFault.Full && shortage is not null) { throw shortage; }
-                finally
-                {
-                    if (held is null) process.Dispose();
-                }
+                await process.SendAsync(request.Write());
+                if (!await process.AnswerAsync(cancellation)) return await OpenCopyAsync(staging, mayHold || request.IsReceived || request.Place.IsUnchecked ? null : request.Place, cancellation);
+                return held = Hold(process, request, staging);
             }
+            // It has to be copied.
+            catch (CaptureException failure) when (failure.Fault == CaptureFault.Full && shortage is not null) { throw shortage; }
             finally
             {
-                PrivateTree.RemoveIfThere(_place.Value, name);
+                if (held is null) process.Dispose();
             }
         }
         catch (SystemCallException failure)
@@ -179,14 +168,6 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
         using var directory = TreeRoot.Open(_calls, Encoding.UTF8.GetBytes(staging), MountRule.Skip);
         return new Descriptor(_calls, SystemCallException.Check(_calls.OpenAt2(directory.Number, "rest"u8,
             OpenHow.NewFile(OpenFlags.ReadWrite, Modes.O600)), "openat2", TreePath.Root));
-    }
-
-    private CaptureException? FindShortage(string staging, long size)
-    {
-        using var root = TreeRoot.Open(_calls, Encoding.UTF8.GetBytes(staging), MountRule.Skip);
-        SystemCallException.Check(_calls.FStatFs(root.Number, out var stat), "fstatfs", TreePath.Root);
-        var free = (long)stat.BlocksAvailable * stat.FragmentSize;
-        return free >= size + Spare ? null : new CaptureException(CaptureFault.Full, $"needs {size} bytes of temporary space in {state}, where {free} are free");
     }
 
     private async ValueTask<CopiedDatabase> OpenCopyAsync(string staging, DatabasePlace? first, CancellationToken cancellation)

@@ -207,7 +207,8 @@ public sealed class HeldDatabaseTests : IDisposable
             case "$request" in *'"hold":true'*) cp {_logged} $staging/snapshot || exit; echo held; read end && echo "$end" > {_ended};; *) cp {_database} $staging/snapshot;; esac
             {answer}
             """;
-        return new DatabaseCaptures(["/bin/sh", "-c", script], _directory.Make("state"), _time) { Spare = spare, MaxHeldAtFirst = atFirst };
+        var state = _directory.Make("state");
+        return new DatabaseCaptures(["/bin/sh", "-c", script], state, _time) { Areas = new(state, null, spare), MaxHeldAtFirst = atFirst };
     }
 
     private Task<CapturedDatabase> CaptureAsync(DatabaseCaptures captures, long size = Pages * Page)
