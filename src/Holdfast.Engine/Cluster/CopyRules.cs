@@ -1,3 +1,4 @@
+using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Cluster;
@@ -22,7 +23,8 @@ public static class CopyRules
     public static long Covered(KnownTree tree, IEnumerable<KnownCopy> copies, int needed)
     {
         if (needed <= 0) return long.MaxValue;
-        var places = GenerationsOf(tree, copies);
+        var places = OfSession(tree, copies)
+            .GroupBy(copy => copy.Holder!.Store.Place, copy => copy.Generation, StringComparer.Ordinal).Select(place => place.Max()).OrderDescending().ToArray();
         return places.Length < needed ? -1 : places[needed - 1];
     }
 
@@ -31,12 +33,17 @@ public static class CopyRules
     /// <param name="needed">Number of copies that the rules ask for.</param>
     /// <param name="copies">All its copies.</param>
     /// <param name="problem">Why a missing copy has no store yet; null when it has.</param>
-    public static CopyProgress Measure(KnownTree tree, int needed, IReadOnlyList<KnownCopy> copies, string? problem) =>
-        new(tree.Id.Share, tree.Session, needed, GenerationsOf(tree, copies.Where(copy => copy.Missing == 0)), Unreadable(tree) ?? problem ?? Explain(tree, copies, needed));
+    /// <param name="missing">The files that a copy lacks.</param>
+    public static CopyProgress Measure(
+        KnownTree tree, int needed, IReadOnlyList<KnownCopy> copies, string? problem, Func<KnownCopy, IEnumerable<TreePath>> missing) =>
+        new(tree.Id.Share, tree.Session, needed, Unreadable(tree) ?? problem ?? Explain(tree, copies, needed))
+        {
+            Copies = [.. OfSession(tree, copies).Select(copy => new CopyPosition(
+                copy.Holder!.Store.Place, copy.Generation, [.. missing(copy)], $"{copy.Holder}: {copy.Problem ?? "see the log of that node"}"))],
+        };
 
-    private static long[] GenerationsOf(KnownTree tree, IEnumerable<KnownCopy> copies) =>
-        [.. copies.Where(copy => Exists(copy) && copy.Session == tree.Session)
-            .GroupBy(copy => copy.Holder!.Store.Place, copy => copy.Generation, StringComparer.Ordinal).Select(place => place.Max()).OrderDescending()];
+    private static IEnumerable<KnownCopy> OfSession(KnownTree tree, IEnumerable<KnownCopy> copies) =>
+        copies.Where(copy => Exists(copy) && copy.Session == tree.Session);
 
     /// <summary>Number of copies that have a file, each in a place of its own.</summary>
     /// <param name="tree">The tree.</param>

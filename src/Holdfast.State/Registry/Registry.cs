@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.State.Registry;
@@ -422,7 +423,11 @@ public sealed class Registry : IRegistry
         {
             if (await transaction.Session.QueryAsync("SELECT id FROM trees WHERE node = $1 AND share = $2", row => row.Int64(0), report.Node, tree.Share) is not [var id]) continue;
             var content = await RegistryTables.ReadAsync(transaction, id);
-            all.AddRange(content.Trees.Select(row => CopyRules.Measure(row.Tree, content.RuleFor(row)?.Copies ?? 0, [.. content.Copies[id]], content.FindPlacementProblem(row))));
+            var missing = (await transaction.Session.QueryAsync(
+                "SELECT node, store, path FROM missing WHERE tree = $1 ORDER BY path",
+                row => (Copy: (row.Text(0), row.Text(1)), Path: TreePath.Trusted(row.Blob(2))), id)).ToLookup(file => file.Copy, file => file.Path);
+            all.AddRange(content.Trees.Select(row => CopyRules.Measure(
+                row.Tree, content.RuleFor(row)?.Copies ?? 0, [.. content.Copies[id]], content.FindPlacementProblem(row), copy => missing[(copy.Node, copy.Store)])));
         }
         return all;
     }

@@ -1,3 +1,5 @@
+using Holdfast.Integration.Hostile;
+
 namespace Holdfast.Integration.Cluster;
 
 /// <summary><c>cluster wait</c>, with the built program.</summary>
@@ -56,6 +58,69 @@ public sealed class ClusterWaitTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_cannot_be_copied_is_named_and_holds_up_no_other()
+    {
+        var hub = await StartHubAsync(copies: 1, size: "16m");
+        var spot = await JoinAsync(hub);
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        spot.Write("games/large.txt", new string('g', 20 << 20));
+        using var waiting = spot.Start("cluster", "wait");
+        Assert.Contains("large.txt could not be copied to copies of hub", await waiting.StandardOutput.ReadLineAsync());
+        waiting.Kill();
+
+        spot.Write("games/small.txt", "small");
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait", spot.At("games/small.txt"))).Code);
+
+        Assert.Equal("small", await File.ReadAllTextAsync(Assert.Single(hub.FindCopies("small.txt"))));
+    }
+
+    [Fact]
+    public async Task Commits_in_the_log_of_a_full_disk_are_copied()
+    {
+        var hub = await StartHubAsync(copies: 1);
+        var spot = await JoinAsync(hub, size: "16m");
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        Sql(
+            spot.At("new.db"),
+            "PRAGMA journal_mode = WAL; CREATE TABLE games AS SELECT randomblob(9000) FROM generate_series(1, 99)",
+            $".system cp {spot.At("new.db")} {spot.At("a.db")} && cp {spot.At("new.db-wal")} {spot.At("a.db-wal")}"
+        );
+        ClusterMachine.Run("sh", "-c", "! cat /dev/zero 2>/dev/null >\"$0\"", spot.At("filler"));
+        foreach (var name in (string[])["a.db-wal", "a.db"])
+            File.Move(spot.At(name), spot.At("games", name));
+
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+
+        Assert.Equal("99", CountGames(Assert.Single(hub.FindCopies("a.db"))));
+    }
+
+    [Fact]
+    public async Task The_state_before_a_mass_deletion_is_kept_however_short_it_was()
+    {
+        var hub = await StartHubAsync(copies: 1);
+        var spot = await JoinAsync(hub);
+        foreach (
+            var change in (string[])
+                [
+                    "CREATE TABLE games AS SELECT randomblob(900) FROM generate_series(1, 200)",
+                    "INSERT INTO games VALUES ('last')",
+                    "DELETE FROM games",
+                    "INSERT INTO games VALUES ('next')",
+                    "INSERT INTO games VALUES ('next')",
+                ]
+        )
+        {
+            Sql(spot.At("games/a.db"), change);
+            Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        }
+
+        Assert.Contains(
+            "201",
+            Directory.GetFiles(hub.At("copies"), "a.db", SearchOption.AllDirectories).Select(CountGames)
+        );
+    }
+
+    [Fact]
     public async Task It_refuses_what_gets_no_copies()
     {
         var hub = await StartHubAsync(copies: 1);
@@ -85,6 +150,12 @@ public sealed class ClusterWaitTests : IDisposable
         }
     }
 
+    private static void Sql(string database, params string[] commands) =>
+        ClusterMachine.Run("sqlite3", [database, .. commands]);
+
+    private static string CountGames(string database) =>
+        Shell.Run("sqlite3 \"file:$1?immutable=1\" 'SELECT count(*) FROM games'", database).Trim();
+
     private async Task<ClusterMachine> StartHubAsync(int copies, string? size = null)
     {
         var hub = _scene.Make(
@@ -106,7 +177,7 @@ public sealed class ClusterWaitTests : IDisposable
         return hub;
     }
 
-    private async Task<ClusterMachine> JoinAsync(ClusterMachine hub, string store = "")
+    private async Task<ClusterMachine> JoinAsync(ClusterMachine hub, string store = "", string? size = null)
     {
         var spot = _scene.Make(
             "spot",
@@ -116,6 +187,8 @@ public sealed class ClusterWaitTests : IDisposable
               {{store}}
             """
         );
+        if (size is not null)
+            spot.Mount(size);
         spot.Write("games/first.txt", "first");
         spot.Write("logs/first.txt", "first");
         await ClusterFixture.JoinAsync(hub, spot, "ephemeral");

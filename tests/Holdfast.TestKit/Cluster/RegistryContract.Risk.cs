@@ -34,7 +34,7 @@ public abstract partial class RegistryContract
     }
 
     [Fact]
-    public async Task A_node_that_asks_is_told_how_far_its_whole_copies_are()
+    public async Task A_node_can_ask_how_far_its_copies_are_and_what_they_lack()
     {
         var (origin, holders, _) = await ClusterAsync(copies: 2, holders: 2);
         origin.Change("games", "a", "b");
@@ -50,7 +50,8 @@ public abstract partial class RegistryContract
 
         var progress = Assert.Single(origin.View.Progress!);
         Assert.Equal(("games", origin.Tree().Session, 2), (progress.Share, progress.Session, progress.Needed));
-        Assert.Equal([origin.Tree().Generation], progress.Generations);
+        Assert.All(progress.Copies, copy => Assert.Equal(origin.Tree().Generation, copy.Generation));
+        Assert.Equal(["", "b"], progress.Copies.Select(copy => string.Join(' ', copy.Missing)).Order());
         Assert.Equal("1 file could not be copied to copies of holder2", progress.Reason);
     }
 

@@ -55,7 +55,7 @@ internal static class ClusterWaitHandler
                 }
                 else if (isMessageDue)
                 {
-                    var reason = Explain(answer, progress, time.GetUtcNow());
+                    var reason = Explain(answer, progress is null ? null : mark.Explain(progress), time.GetUtcNow());
                     await call.Sink.OutputAsync($"Waiting for copies of {mark.Share}: {reason}", cancellation);
                 }
             }
@@ -79,11 +79,11 @@ internal static class ClusterWaitHandler
             )
         : copies ?? progress.Needed;
 
-    private static string Explain(CoordinatorAnswer? answer, CopyProgress? progress, DateTimeOffset now) =>
+    private static string Explain(CoordinatorAnswer? answer, string? reason, DateTimeOffset now) =>
         !(now - answer?.Time < MessageInterval) ? "no coordinator takes this node's reports; see: holdfast cluster"
         : answer!.View.MustJoinAgain ? ClusterAgent.Cloned
         : answer.View.Progress is null ? "the coordinator does not count them; upgrade Holdfast there"
-        : progress?.Reason ?? "the coordinator has not counted them yet";
+        : reason ?? "the coordinator has not counted them yet";
 
     // What looks like a part of the share, and is not copied with it.
     private static async IAsyncEnumerable<string> FindGapsAsync(

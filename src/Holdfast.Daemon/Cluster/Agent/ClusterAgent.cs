@@ -3,6 +3,7 @@ using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
@@ -91,7 +92,7 @@ internal sealed class ClusterAgent(AgentServices services)
 
     // A holder asks for later changes also if it had no room for some files. Only a coordinator knows that.
     private bool IsCopied(SharedTree tree) => tree.IsCopied
-        && (!IsAnswered || View?.Progress?.FirstOrDefault(one => one.Share == tree.Name) is not { } progress || new TreeMark(tree).Count(progress) > 0);
+        && (!IsAnswered || View?.Progress?.FirstOrDefault(one => one.Share == tree.Name) is not { } progress || new TreeMark(tree, Scope.All).Count(progress) > 0);
 
     private async Task ReportAsync(bool isLeaving, CancellationToken cancellation)
     {

@@ -160,7 +160,7 @@ internal sealed class ShareWatch : IWatchSource
             _changing.Copied(_time.GetUtcNow());
         }
         Add(scope);
-        return [.. Trees.Select(tree => new TreeMark(tree))];
+        return [.. Trees.Select(tree => new TreeMark(tree, scope))];
     }
 
     /// <summary>Sets whether the node is about to leave: then no file waits.</summary>

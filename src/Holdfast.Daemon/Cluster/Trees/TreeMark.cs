@@ -1,9 +1,10 @@
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Trees;
 
-/// <summary>A position in the change journal of a tree, which copies have to reach.</summary>
-internal sealed class TreeMark(SharedTree tree)
+/// <summary>A position in the change journal of a tree, which copies have to reach with some of its files.</summary>
+internal sealed class TreeMark(SharedTree tree, Scope scope)
 {
     private TreePosition _position = tree.Position;
 
@@ -18,7 +19,21 @@ internal sealed class TreeMark(SharedTree tree)
         if (tree.Position is var now && now.Session != _position.Session)
             _position = now;
         return progress?.Session == _position.Session
-            ? progress.Generations.Count(generation => generation >= _position.Generation)
+            ? progress
+                .Copies.Where(copy => copy.Generation >= _position.Generation && !copy.Missing.Any(IsAwaited))
+                .DistinctBy(copy => copy.Place)
+                .Count()
             : 0;
     }
+
+    /// <summary>Names the files that a copy lacks, if one does, or else says why copies are behind.</summary>
+    public string Explain(CopyProgress progress) =>
+        progress.Copies.FirstOrDefault(copy => copy.Missing.Any(IsAwaited)) is { } lacking
+            ? $"{SetRules.Examples([.. lacking.Missing.Where(IsAwaited).Select(path => path.ToString())])} "
+                + $"could not be copied to {lacking.Problem}"
+            : progress.Reason;
+
+    // A directory is missing with all that is in it.
+    private bool IsAwaited(TreePath missing) =>
+        scope.HasAllOf(missing) || scope.Items!.Any(item => item.Path.IsBelow(missing));
 }
