@@ -8,7 +8,7 @@ public sealed partial class DocumentTests
     /// <summary>Where absolute paths in documents begin: places every Linux has, and the examples' own.</summary>
     private static readonly string[] Places =
     [
-        "/etc/holdfast", "/usr/sbin", "/usr/bin", "/usr/lib", "/usr/share", "/etc/systemd", "/var/lib/holdfast", "/var/log", "/run/holdfast", "/proc", "/dev/null", "/dev/urandom", "/usr/local/bin", "/bin/sh",
+        "/etc/holdfast", "/usr/sbin", "/usr/bin", "/usr/lib", "/usr/share", "/etc/systemd", "/var/lib/holdfast", "/var/log", "/run/holdfast", "/proc", "/dev/null", "/dev/shm", "/dev/urandom", "/usr/local/bin", "/bin/sh",
         "/srv", "/mnt", "/opt/lab", "/opt/ai-lab-data", "/workspace", "/app/ai-lab-data", "/run/docker.sock", "/run/leaving", "/run/podman/podman.sock", "/tmp/h.log",
         "/etc/passwd", "/etc/fstab", "/var/lib/docker", "/run/postgresql", "/dev/vg",
     ];
