@@ -28,19 +28,29 @@ internal sealed class StagingAreas(string disk, string? memory, long spare)
     // Two copies can exist at once.
     private const int ShareOfMemory = 8;
 
+    private static readonly RestartingCalls Calls = new(LinuxSystemCalls.Instance);
     private readonly string _prefix =
         $"holdfast-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(disk)), 0, 8)}-";
     private readonly Lock _gate = new();
     private string? _onDisk;
     private long _made;
 
+    private bool HasMemory =>
+        memory is not null
+        && Calls.StatX(At.WorkingDirectory, Encoding.UTF8.GetBytes(memory), 0, EntryStat.Mask, out _) >= 0;
+
     /// <summary>Removes what an earlier process left behind.</summary>
     /// <exception cref="IOException">Something could not be removed.</exception>
     public void Clean()
     {
         PrivateTree.RemoveIfThere(disk, Name);
-        foreach (var left in Directory.Exists(memory) ? Directory.GetDirectories(memory, $"{_prefix}*") : [])
-            PrivateTree.RemoveIfThere(memory!, Path.GetFileName(left));
+        if (!HasMemory)
+            return;
+        using var root = Open(memory!);
+        using var listed = root.Open(TreePath.Root, OpenFlags.Directory);
+        var names = DirectoryReader.Names(Calls, listed, TreePath.Root).Select(name => Encoding.UTF8.GetString(name));
+        foreach (var left in names.Where(name => name.StartsWith(_prefix, StringComparison.Ordinal)))
+            PrivateTree.RemoveIfThere(memory!, left);
     }
 
     /// <summary>Makes a directory on the disk, unless a copy does not fit there and memory has more room.</summary>
@@ -71,15 +81,15 @@ internal sealed class StagingAreas(string disk, string? memory, long spare)
     }
 
     private long RoomInMemory() =>
-        Directory.Exists(memory)
-            ? Math.Min(FreeIn(memory) / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / ShareOfMemory)
-            : 0;
+        HasMemory ? Math.Min(FreeIn(memory!) / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / ShareOfMemory) : 0;
+
+    private static TreeRoot Open(string directory) =>
+        TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(directory), MountRule.Skip);
 
     private static long FreeIn(string directory)
     {
-        var calls = new RestartingCalls(LinuxSystemCalls.Instance);
-        using var root = TreeRoot.Open(calls, Encoding.UTF8.GetBytes(directory), MountRule.Skip);
-        SystemCallException.Check(calls.FStatFs(root.Number, out var stat), "fstatfs", TreePath.Root);
+        using var root = Open(directory);
+        SystemCallException.Check(Calls.FStatFs(root.Number, out var stat), "fstatfs", TreePath.Root);
         return (long)stat.BlocksAvailable * stat.FragmentSize;
     }
 }
