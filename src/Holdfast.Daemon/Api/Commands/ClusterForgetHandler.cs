@@ -77,7 +77,7 @@ internal static class ClusterForgetHandler
     {
         Share = tree.Id.Share,
         // Of a host that is no longer read, nobody knows whether it still has the files.
-        Only = tree.IsRemote || tree.Silence >= Patience.Present,
+        Only = tree.IsRemote || tree.IsRevoked || tree.Silence >= Patience.Present,
         Examples = await ExamplesAsync(call, tree.Id, cancellation),
         Holders =
         [
