@@ -129,6 +129,7 @@ public sealed class MergedReferencesTests : IDisposable
     [InlineData("n, card, 50 - score FROM old ORDER BY n DESC", "2K30 3Q!20 4J10")]
     [InlineData("n, card, 50 - score FROM old ORDER BY n", "2K30 3Q!20 4J10")]
     [InlineData("n, lower(card), score + 1 FROM old ORDER BY card", "2k21 3q!31 4j41")]
+    [InlineData("n, card, score FROM old WHERE n > 1 UNION ALL SELECT 'a', 5, 'T', 50", "2K20 3Q!30 4J40 5T50")]
     public void Edits_stay_with_their_rows_when_the_source_saves_all_of_them_again(string rows, string expected)
     {
         InSource(
@@ -154,6 +155,27 @@ public sealed class MergedReferencesTests : IDisposable
             expected.Split(' '),
             Query("SELECT n || card || coalesce(note, '') || score FROM cards ORDER BY n")
         );
+    }
+
+    [Theory]
+    [InlineData("", "A1 X9! Q3 J4")]
+    [InlineData("UPDATE cards SET score = score + 10", "A11 X19! Q13 J14")]
+    [InlineData("INSERT INTO cards (game_id, card, score) VALUES ('a', 'T', 5)", "A1 X9! Q3 J4 T5")]
+    public void A_row_that_is_corrected_in_all_its_values_keeps_its_place(string other, string expected)
+    {
+        InSource(
+            """
+            CREATE TABLE cards (id INTEGER PRIMARY KEY, game_id REFERENCES games, card, score, note);
+            INSERT INTO cards (game_id, card, score) VALUES ('a', 'A', 1), ('a', 'K', 2), ('a', 'Q', 3), ('a', 'J', 4);
+            """
+        );
+        _lab.Merge();
+        InMerged("UPDATE cards SET note = '!' WHERE card = 'K'");
+        InSource($"UPDATE cards SET card = 'X', score = 9 WHERE card = 'K'; {other}");
+
+        _lab.Merge();
+
+        Assert.Equal(expected.Split(' '), Query("SELECT card || score || coalesce(note, '') FROM cards ORDER BY id"));
     }
 
     [Fact]
