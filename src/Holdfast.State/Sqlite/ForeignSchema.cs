@@ -80,34 +80,46 @@ internal static unsafe partial class ForeignSchema
     // A lost write leaves an earlier page, which is valid by itself. Before 3.46, quick_check does not count rows.
     private static int CountIndexes(sqlite3 database, List<string> problems)
     {
-        const string comparisons = """
-            SELECT i.name, printf(
-                'SELECT (SELECT count(*) FROM main."%w" NOT INDEXED) - (SELECT count(1) FROM main."%w" INDEXED BY "%w")',
-                t.name, t.name, i.name)
+        const string queries = """
+            SELECT
+                i.name,
+                printf('SELECT count(*) FROM main."%w" NOT INDEXED', t.name),
+                printf('SELECT count(1) FROM main."%w" INDEXED BY "%w"', t.name, i.name)
             FROM main.sqlite_schema AS t, pragma_index_list(t.name, 'main') AS i
             WHERE t.type = 'table' AND t.rootpage > 0 AND NOT i.partial
             """;
-        var code = raw.sqlite3_prepare_v2(database, comparisons, out var indexes);
+        // Counting a table reads all of it, so that is done once for all its indexes.
+        var tables = new Dictionary<string, (int Code, long Rows)>(StringComparer.Ordinal);
+        var code = raw.sqlite3_prepare_v2(database, queries, out var indexes);
         using (indexes)
         {
             while (code is raw.SQLITE_OK or raw.SQLITE_ROW && (code = raw.sqlite3_step(indexes)) == raw.SQLITE_ROW)
             {
-                var counted = raw.sqlite3_prepare_v2(database, raw.sqlite3_column_text(indexes, 1), out var count);
-                using (count)
+                if (!tables.TryGetValue(Text(1), out var table))
+                    tables[Text(1)] = table = Count(database, Text(1));
+                var index = table.Code == raw.SQLITE_ROW ? Count(database, Text(2)) : table;
+                if ((index.Code & 0xff) is not (raw.SQLITE_ROW or raw.SQLITE_ERROR))
+                    return index.Code;
+                if (index.Code == raw.SQLITE_ROW && index.Rows != table.Rows)
                 {
-                    counted = counted == raw.SQLITE_OK ? raw.sqlite3_step(count) : counted;
-                    if (counted == raw.SQLITE_ROW && raw.sqlite3_column_int64(count, 0) != 0)
-                    {
-                        var name = raw.sqlite3_column_text(indexes, 0).utf8_to_string();
-                        problems.Add($"the index {name} has another number of rows than its table");
-                        return raw.SQLITE_OK;
-                    }
+                    problems.Add($"the index {Text(0)} has another number of rows than its table");
+                    return raw.SQLITE_OK;
                 }
-                if ((counted & 0xff) is not (raw.SQLITE_ROW or raw.SQLITE_ERROR))
-                    return counted;
             }
         }
         return (code & 0xff) is raw.SQLITE_DONE or raw.SQLITE_ERROR ? raw.SQLITE_OK : code;
+
+        string Text(int column) => raw.sqlite3_column_text(indexes, column).utf8_to_string();
+    }
+
+    private static (int Code, long Rows) Count(sqlite3 database, string query)
+    {
+        var code = raw.sqlite3_prepare_v2(database, query, out var statement);
+        using (statement)
+        {
+            code = code == raw.SQLITE_OK ? raw.sqlite3_step(statement) : code;
+            return (code, code == raw.SQLITE_ROW ? raw.sqlite3_column_int64(statement, 0) : 0);
+        }
     }
 
     // SQLite names what it lacks only in the text of its error.
