@@ -121,6 +121,28 @@ public sealed class ClusterWaitTests : IDisposable
     }
 
     [Fact]
+    public async Task A_mount_that_is_not_copied_is_named()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root: a file system is mounted");
+        var spot = await JoinAsync(await StartHubAsync(copies: 1));
+        var volume = Directory.CreateDirectory(spot.At("games/volume")).FullName;
+        ClusterMachine.Run("mount", "-t", "tmpfs", "tmpfs", volume);
+        try
+        {
+            spot.Write("games/volume/batch.txt", "batch");
+
+            var answer = await spot.RunAsync("cluster", "wait");
+
+            Assert.StartsWith($"{volume} gets no copies", answer.Error, StringComparison.Ordinal);
+            Assert.Equal(1, answer.Code);
+        }
+        finally
+        {
+            ClusterMachine.Run("umount", "--lazy", volume);
+        }
+    }
+
+    [Fact]
     public async Task It_refuses_what_gets_no_copies()
     {
         var hub = await StartHubAsync(copies: 1);

@@ -62,6 +62,19 @@ public sealed class MergeFindingTests : IDisposable
         Assert.Empty(await MergeAsync());
     }
 
+    [Theory]
+    [InlineData("node.db", "/mnt/other/node.db", "unlisted")]
+    [InlineData("today", "../volume/today", "unlisted")]
+    [InlineData("latest.db", "a.db", null)]
+    [InlineData("notes.txt", "/mnt/other/notes.txt", null)]
+    public async Task A_link_that_may_lead_to_other_databases_is_named(string name, string target, string? code)
+    {
+        Play("done");
+        File.CreateSymbolicLink(_lab.Source(name), target);
+
+        Assert.Equal(code, (await MergeAsync()).SingleOrDefault().Code);
+    }
+
     [Fact]
     public async Task A_condition_that_rejects_a_whole_database_is_named_until_it_accepts_a_game()
     {

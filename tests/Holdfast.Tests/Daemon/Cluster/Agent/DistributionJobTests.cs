@@ -81,6 +81,19 @@ public sealed class DistributionJobTests : IAsyncDisposable
         Assert.Empty(await _state.Findings.OpenAsync("sets", 10, Cancellation));
     }
 
+    [Fact]
+    public async Task A_newer_set_that_is_not_complete_is_named_with_the_reason()
+    {
+        await JoinAsync();
+        await ReportAsync(_first, Set("one"), hours: 1);
+        await ReceiveAsync(null);
+        Assert.DoesNotContain("the next one", (await RunAsync()).Message, StringComparison.Ordinal);
+
+        await ReportAsync(_second, Set("two"), hours: 0, quiet: 2);
+
+        Assert.EndsWith("the next one on second is not complete: files changed 2 s ago", (await RunAsync()).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("zero", RunState.Partial)]
     [InlineData("one", RunState.Succeeded)]
