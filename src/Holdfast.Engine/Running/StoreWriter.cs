@@ -80,7 +80,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
 
     // A record that cannot be decrypted is as good as an empty one.
     /// <summary>A file of the folder; empty if it is damaged, null if it is missing.</summary>
-    internal static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(ISystemFileStore files, string file, CancellationToken cancellation)
+    public static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(ISystemFileStore files, string file, CancellationToken cancellation)
     {
         try { return await files.ReadSystemFileAsync(Folder, file, cancellation); }
         catch (StoreException e) when (e.IsDamage) { return ReadOnlyMemory<byte>.Empty; }

@@ -67,6 +67,43 @@ public sealed class RecoverElsewhereTests : IDisposable
         Assert.Equal(File.ReadAllText(Place("disk.key")), File.ReadAllText(Place("test/disk.key")));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_replaced_installation_writes_no_self_backup_until_it_takes_the_store_over()
+    {
+        _directory.Make("disk");
+        await File.WriteAllTextAsync(Place("paper"), "nine words that nobody else would put together\n", TestContext.Current.CancellationToken);
+        File.SetUnixFileMode(Place("paper"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        await File.WriteAllTextAsync(Place("holdfast.yaml"), """
+            stores:
+              disk: { kind: local, path: disk }
+            jobs:
+              own: { kind: self-backup, to: [disk], passphrase: "file:paper" }
+            """, TestContext.Current.CancellationToken);
+        await RunAsync(On("old", "run", "own"));
+        await RunAsync(On("new", "recover", "--from", "disk", "--passphrase-file", "paper"));
+        await RunAsync(On("new", "run", "own"));
+
+        await RefusedAsync("old");
+
+        await RunAsync(On("unrelated", "run", "own"));
+        await RunAsync(On("new", "run", "own"));
+        await RunAsync(On("old", "stores", "take-over", "disk"));
+        await RunAsync(On("old", "run", "own"));
+        await RefusedAsync("new");
+
+        static string[] On(string state, params string[] command) => [.. command, "--config", "holdfast.yaml", "--state", state];
+
+        async Task RefusedAsync(string state)
+        {
+            var before = Directory.GetFiles(Place("disk/holdfast-own-state"));
+            var (exitCode, output, error) = await CommandLine.RunAsync(_directory.Path, On(state, "run", "own"));
+            Assert.Contains("holdfast stores take-over disk", output + error, StringComparison.Ordinal);
+            Assert.Equal(1, exitCode);
+            Assert.Equal(before, Directory.GetFiles(Place("disk/holdfast-own-state")));
+        }
+    }
+
     private string Place(string name) => Path.Combine(_directory.Path, name);
 
     private async Task<string> RunAsync(params string[] arguments)

@@ -59,7 +59,7 @@ internal static class StoresHandler
 
     private static async Task<ExitCode> TakeOverAsync(CommandCall call, string name, CancellationToken cancellation)
     {
-        var row = await new TakeOver(call.Services.State, call.Services.OpenAsync, call.Services.Log).RunAsync(name, call.Has("dry-run"), cancellation);
+        var row = await new TakeOver(call.Services.State, call.Services.Config.StateDirectory, call.Services.OpenAsync, call.Services.Log).RunAsync(name, call.Has("dry-run"), cancellation);
         if (row.TakesOver && !call.Has("dry-run")) await call.NoteAsync("take over", name);
         await call.RowAsync(row, RowJson.Default.TakeOverRow, cancellation);
         return ExitCode.Done;

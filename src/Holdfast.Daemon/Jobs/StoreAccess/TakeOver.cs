@@ -10,9 +10,10 @@ namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>Lets this installation go on in a store that another one changed last.</summary>
 /// <param name="state">Keeps that the next run may.</param>
+/// <param name="stateDirectory">Keeps the same for self-backups.</param>
 /// <param name="open">Opens stores.</param>
 /// <param name="log">Takes the log.</param>
-internal sealed class TakeOver(IStateDb state, StoreOpening open, ILog log)
+internal sealed class TakeOver(IStateDb state, string stateDirectory, StoreOpening open, ILog log)
 {
     /// <summary>Looks who changed a store last, and notes that the next run takes it over when that was somebody else.</summary>
     /// <param name="name">The store.</param>
@@ -22,6 +23,17 @@ internal sealed class TakeOver(IStateDb state, StoreOpening open, ILog log)
     public async Task<TakeOverRow> RunAsync(string name, bool isDry, CancellationToken cancellation)
     {
         await using var store = await open(name, false, cancellation);
+        var row = await TakeFilesAsync(name, store, isDry, cancellation);
+        var archives = new SelfBackupWriter(stateDirectory);
+        if (!await archives.IsReplacedAsync(store, cancellation)) return row;
+        if (!isDry) archives.Forget(store);
+        return row.TakesOver ? row : row with { TakesOver = true, Message = $"{name}: a recovered installation wrote the last self-backup. {Next(isDry)}" };
+    }
+
+    private static string Next(bool isDry) => $"The next run here {(isDry ? "would take" : "takes")} it over; runs of the other installation are refused from then on";
+
+    private async Task<TakeOverRow> TakeFilesAsync(string name, IStore store, bool isDry, CancellationToken cancellation)
+    {
         var (isThere, last) = await StoreWriter.FindAsync(store, cancellation);
         if (!isThere) return new TakeOverRow { Store = name, TakesOver = false, Message = $"{name}: no run has changed it yet; there is nothing to take over" };
         var isOurs = (await state.Stores.FindWriterAsync(store.Facts, last?.Run, cancellation)).Run;
@@ -35,7 +47,7 @@ internal sealed class TakeOver(IStateDb state, StoreOpening open, ILog log)
             Store = name,
             TakesOver = !isOurs,
             Message = isOurs ? $"{name}: this installation changed it last; there is nothing to take over"
-                : $"{name}: {Last(last)}. The next run here {(isDry ? "would take" : "takes")} it over; runs of the other installation are refused from then on",
+                : $"{name}: {Last(last)}. {Next(isDry)}",
             Run = last?.Run,
             Host = last?.Installation.Host,
             Started = last?.Started,

@@ -49,10 +49,18 @@ internal sealed class SelfBackupJob(
         {
             Started = await FreeMomentAsync(store, ours, run.Record.Started, cancellation),
         };
+        var writer = new SelfBackupWriter(config.StateDirectory);
+        writer.Prepare();
         // Before the run begins: the state in the archive must not have a run that never ends.
         var archive = await MakeAsync(place, run.Record, passphrase, cancellation);
         (progress.Phase, progress.TotalOperations, progress.TotalBytes) = ("transfer", 1, new FileInfo(archive).Length);
         await run.LockAsync(store, cancellation);
+        if (await writer.IsReplacedAsync(store, cancellation))
+            throw new JobException(
+                $"job '{job.Name}': an installation that was recovered from this one writes its self-backups to {destination}. "
+                    + $"Stop this machine if it was replaced; otherwise run: holdfast stores take-over {destination}"
+            );
+        await writer.ClaimAsync(store, cancellation);
         var name = ArchiveName.Of(Environment.MachineName, run.Record.Started);
         await WriteAsync(store, name, archive, mayReplace: ours.Contains(name), cancellation);
         await ProveAsync(store, name, passphrase, cancellation);
