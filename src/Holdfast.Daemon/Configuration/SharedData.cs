@@ -1,7 +1,6 @@
 using System.Text;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
-using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Configuration;
 
@@ -39,20 +38,22 @@ internal static class SharedData
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
     /// that keeps copies of the share keeps copies of them too.
     /// </summary>
-    public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters, JobConfig Job)> MergedShares(HoldfastConfig config)
+    public static IEnumerable<(StoreConfig Store, JobConfig Job)> MergedShares(HoldfastConfig config)
     {
         foreach (var job in config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.MergesDatabases))
         {
-            if (MergedTreeOf(config, job) is not { } name) continue;
-            var names = MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;
-            yield return (config.FindStore(job.To[0])! with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{names}", "- *"], job);
+            if (MergedStoreOf(config, job) is { Share: null } store && MergedTreeOf(config, job) is { } name)
+                yield return (store with { Share = name, Parts = 1 }, job);
         }
     }
 
-    /// <summary>The name of that tree for a job; null if it has none.</summary>
+    /// <summary>The store with the merged databases of a job.</summary>
+    public static StoreConfig? MergedStoreOf(HoldfastConfig config, JobConfig job) => config.FindStore(job.To is [var to, ..] ? to : job.From!);
+
+    /// <summary>The name of the tree with them: the share of their store, or else such a tree; null if they get no copies.</summary>
     public static string? MergedTreeOf(HoldfastConfig config, JobConfig job) =>
-        job.To is [var to] && config.FindStore(to) is { Share: null } && CopiesOf(config, job) is var (share, _)
-            ? HostTree.MergedNameOf(share, job.Name) : null;
+        MergedStoreOf(config, job) is not { } store ? null
+            : store.Share ?? (CopiesOf(config, job) is var (share, _) ? HostTree.MergedNameOf(share, job.Name) : null);
 
     /// <summary>
     /// The filters that find the copies of a share in a store: they are in <c>NODE.ID/SHARE</c>, parts in <c>NODE.ID/SHARE.1-of-8</c>, and data of hosts without Holdfast in

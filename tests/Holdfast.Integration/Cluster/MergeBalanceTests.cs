@@ -49,6 +49,27 @@ public sealed class MergeBalanceTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
+    public async Task States_with_the_same_size_and_time_are_all_merged()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var spot = _scene.Make("spot", Player);
+        Directory.CreateDirectory(spot.At("games"));
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        foreach (var name in (string[])["a", "b", "c", "d"])
+        {
+            Play(spot, "../next.db", name, 5000);
+            File.SetLastWriteTimeUtc(spot.At("next.db"), DateTime.UnixEpoch.AddYears(50));
+            File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
+            Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+            if (name is "a" or "d")
+                Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+        }
+
+        Assert.Equal(20_000, Assert.Single((await hub.ReadAsync()).Balances).Merged);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
     public async Task The_database_of_one_node_is_excluded_by_the_path_of_its_copy()
     {
         var hub = await StartHubAsync("target-full: 98%", "copies");

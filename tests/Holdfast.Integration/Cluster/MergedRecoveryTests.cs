@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Holdfast.Contracts.Commands;
 using Holdfast.Integration.Drive;
+using Holdfast.Integration.Hostile;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Clouds;
 
@@ -34,6 +35,40 @@ public sealed class MergedRecoveryTests : IDisposable
 
         await UntilMergedAsync(hub, Kept);
         Assert.Contains("from the copy on own", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("games")]
+    [InlineData("canonical")]
+    public async Task It_finds_the_copy_of_a_database_in_a_shared_store(string share)
+    {
+        var hub = await StartHubAsync(Disk, holder: "second", share: share);
+        await _scene.AddStorageAsync(hub);
+        await MergeAndPruneAsync(hub);
+
+        await RecoverAsync(hub);
+
+        await UntilMergedAsync(hub, Kept);
+    }
+
+    [Fact]
+    public async Task A_database_with_an_earlier_name_keeps_its_copies_and_comes_back()
+    {
+        var hub = await StartHubAsync(Disk, holder: "second");
+        await _scene.AddStorageAsync(hub);
+        await MergeAndPruneAsync(hub);
+        hub.Configure(hub.Configuration.Replace("all.db", "next.db", StringComparison.Ordinal));
+        await hub.Daemon!.TerminateAsync();
+        await hub.StartAsync();
+        await UntilMergedAsync(hub, Kept);
+        ClusterMachine.Run("sqlite3", "-cmd", ".timeout 9000", hub.At("canon", "all.db"), "CREATE TABLE marks (id)");
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        (await hub.RunAsync("run", "self")).Ended(0);
+
+        await RecoverAsync(hub);
+
+        await UntilMergedAsync(hub, Kept);
+        Assert.Contains("marks", Shell.Run("sqlite3 \"$1\" .tables", hub.At("canon", "all.db")));
     }
 
     [Fact]
@@ -253,20 +288,22 @@ public sealed class MergedRecoveryTests : IDisposable
         return spot;
     }
 
-    private async Task<ClusterMachine> StartHubAsync(string own, string holder, int copies = 1)
+    private async Task<ClusterMachine> StartHubAsync(string own, string holder, int copies = 1, string? share = null)
     {
         var hub = _scene.Make(
             "hub",
             $$"""
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
             stores:
-              canon: { kind: local, path: "{data}/canon" }
+              canon: { kind: local, path: "{data}/canon"{{(share is null ? "" : $", share: {share}")}} }
               archives: { kind: local, path: "{data}/archives" }
               vault: { kind: local, path: "{data}/vault", max-full: 99%, target-full: 98%, min-free: 1% }
               own: {{own}}
             jobs:
-              keep: { kind: replicate, shares: games, to: {{holder}}, copies: {{copies}} }
-              merge: { kind: consolidate, from: games, to: canon, key: games.id, into: all.db, every: 365d }
+              keep: { kind: replicate, shares: [games, canonical], to: {{holder}}, copies: {{copies}} }
+              merge: { kind: consolidate, from: games, {{(
+                share == "games" ? "" : "to: canon,"
+            )}} key: games.id, into: all.db, every: 365d }
               self: { kind: self-backup, to: archives, cron: "0 0 29 2 *", passphrase: "file:{data}/phrase" }
             """
         );

@@ -49,19 +49,22 @@ internal sealed class AbsentCopies(
                 cancellation
             );
         var trees = (await registry.TreesAsync(time.GetUtcNow(), cancellation))
-            .Where(one => one.Tree.Share == name && !one.IsForgotten)
+            .Where(one => (SharePart.ShareOf(one.Tree.Share) ?? one.Tree.Share) == name && !one.IsForgotten)
+            // Other nodes have their own files in an ordinary share.
+            .Where(one => HostTree.IsMerged(name) || one.Tree.Node == identity.Id)
             .ToList();
         var nodes = (await registry.ReadAsync(cancellation)).Nodes.Where(node => node.MayHoldCopies).ToList();
-        var own = new TreeId(identity.Id, name);
+        var all = trees.Select(one => one.Tree).Append(new TreeId(identity.Id, name)).Distinct().ToList();
         var here = trees
-            .Where(one => one.Tree == own)
+            .Where(one => one.Tree.Node == identity.Id)
             .SelectMany(one => one.Holders)
             .Where(copy => copy.Node == identity.Id)
             .Select(copy => copy.Store)
+            .Distinct()
             .ToList();
         return
         [
-            .. from tree in trees.Select(one => one.Tree).Append(own).Distinct()
+            .. from tree in all
             from node in nodes
             select HolderOf(node, tree) with
             {
@@ -71,7 +74,8 @@ internal sealed class AbsentCopies(
                     (isRecovered && node.Id != identity.Id)
                     || trees.Exists(one => one.Tree == tree && one.Holders.Any(copy => copy.Node == node.Id)),
             },
-            .. Own?.FindUnserved(own, identity.Name, here) ?? [],
+            .. all.Where(tree => tree.Node == identity.Id)
+                .SelectMany(tree => Own?.FindUnserved(tree, identity.Name, here) ?? []),
         ];
     }
 

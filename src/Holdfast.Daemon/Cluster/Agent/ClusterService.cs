@@ -88,7 +88,7 @@ internal sealed class ClusterService
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
         var shares = Config.Stores.Where(store => store.Share is not null)
             .Select(store => Watch(store, isEphemeral, Stores))
-            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters, one.Job)))
+            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, MergedNames.FiltersOf(Config, one.Job))))
             .ToArray();
         Parts.Shares = shares;
         ClusterAgent? agent = null;
@@ -189,12 +189,12 @@ internal sealed class ClusterService
     private static IEnumerable<string> HoldersIn(ClusterState? view) =>
         view?.Nodes.Where(node => node is { MayHoldCopies: true, Version.Length: > 0 }).Select(node => node.Id) ?? [];
 
-    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null, JobConfig? merging = null) =>
+    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null) =>
         new(store, store.IsEphemeral ?? isEphemeral, stores, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), Time, Log)
         {
             OwnFilters = filters,
             // Their copies would take a new machine's empty directory for a deletion.
-            Awaited = () => merging is not null && RecoveredMachine.IsAwaited(Config, merging) ? $"job {merging.Name} has not merged since the recovery" : null,
+            Awaited = () => RecoveredMachine.FindAwaited(Config, store) is { } merging ? $"job {merging.Name} has not merged since the recovery" : null,
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

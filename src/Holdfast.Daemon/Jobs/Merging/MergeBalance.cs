@@ -10,7 +10,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     private const long MaxGapBytes = 256_000_000;
     private readonly Dictionary<string, FileRecord> _files = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _fetched = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<long>> _versions = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<StateId>> _versions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
     private readonly List<WaitingRows> _waiting = [];
     private Dictionary<string, FileRecord> _known = before?.Files ?? [];
@@ -69,16 +69,24 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         Find(path) is { Place.Length: > 0 } known && modified > known.Modified;
 
     /// <summary>Keeps the record of a file elsewhere if it has not changed.</summary>
-    public bool TryKeep(TreePath path, string place, long modified)
+    public bool TryKeep(TreePath path, string place, Entry file)
     {
-        if (!IsMerged(path, modified))
+        if (!IsMerged(path, file.Mtime) || Find(path)!.Changed != ChangedOf(file))
             return false;
         _files[MergeRecord.KeyOf(path)] = Find(path)! with { Place = place };
         return true;
     }
 
-    /// <summary>Enters what became of a database.</summary>
-    public void Add(string place, MergeReport report, bool isCopy)
+    /// <summary>Enters what became of a database that was fetched.</summary>
+    public void AddFetched(string place, MergeReport report, Entry file)
+    {
+        Add(place, report, isCopy: true);
+        var key = MergeRecord.KeyOf(report.Database!.Value);
+        _files[key] = _files[key] with { Changed = ChangedOf(file) };
+    }
+
+    /// <summary>Enters what became of a database, with its <see cref="StateId.Content"/>.</summary>
+    public void Add(string place, MergeReport report, bool isCopy, string? content = null)
     {
         var (path, isMerged) = (report.Database!.Value, report.Problem is null || report.IsForeign);
         var known = Find(path);
@@ -87,16 +95,16 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         var since = !hasRows && known is { IsOther: true } ? known.Modified : report.Modified;
         var mayHaveLost =
             !report.IsContinued && known?.Modified != report.Modified && (hasRows || known is { IsOther: false });
+        var added = new MergedSpan(since, report.Modified) { Content = since == report.Modified ? content : null };
         MergedSpan[] spans =
         [
-            .. (known?.Merged ?? []).Where(span => !isMerged || span.From < since || span.Until > report.Modified),
+            .. (known?.Merged ?? []).Where(span =>
+                !isMerged || !added.Covers(new(span.From, span.Content)) || span.Until > added.Until
+            ),
         ];
-        _files[MergeRecord.KeyOf(path)] = new FileRecord(
-            place,
-            report.Modified,
-            isMerged ? [.. spans, new MergedSpan(since, report.Modified)] : spans
-        )
+        _files[MergeRecord.KeyOf(path)] = new FileRecord(place, report.Modified, isMerged ? [.. spans, added] : spans)
         {
+            Content = content,
             IsOther = !hasRows,
             IsOpen = !isMerged || report.Refused > 0,
             IsExcluded = isMerged && report is { IsUnmerged: true, Refused: 0 },
@@ -147,19 +155,19 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
 
     /// <summary>Notes that a version exists.</summary>
     /// <returns>Whether it needs no merging.</returns>
-    public bool HasVersion(TreePath path, long modified)
+    public bool HasVersion(TreePath path, StateId state)
     {
         var key = MergeRecord.KeyOf(path);
         _versions.TryAdd(key, []);
-        _versions[key].Add(modified);
+        _versions[key].Add(state);
         if (!_files.ContainsKey(key) && Find(path) is { } gone)
             _files[key] = gone with { Duplicates = 0, Rejected = 0 };
-        return Find(path)?.Covers(modified) == true;
+        return Find(path)?.Covers(state) == true;
     }
 
     /// <summary>Enters what became of a version.</summary>
     /// <returns>Whether it may expire now.</returns>
-    public bool AddVersion(FetchedFile file, MergeReport report)
+    public bool AddVersion(FetchedFile file, MergeReport report, string? content = null)
     {
         if (report.Problem is not null || report.Refused > 0)
         {
@@ -174,7 +182,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         var known = Find(file.Path) ?? new FileRecord("", 0, []);
         _files[MergeRecord.KeyOf(file.Path)] = known with
         {
-            Merged = [.. known.Merged, new MergedSpan(file.Modified, file.Modified)],
+            Merged = [.. known.Merged, new MergedSpan(file.Modified, file.Modified) { Content = content }],
         };
         return true;
     }
@@ -218,15 +226,13 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         };
     }
 
-    private static FileRecord Trim(FileRecord file, List<long> versions) =>
+    // Such times are coarse, or were set by a program. Each holder has its own status time, so others do not use it.
+    private static long ChangedOf(Entry file) => file.Mtime % 1_000_000_000 == 0 ? file.Ctime : 0;
+
+    private static FileRecord Trim(FileRecord file, List<StateId> versions) =>
         file with
         {
-            Merged =
-            [
-                .. file.Merged.Where(span =>
-                    versions.Append(file.Modified).Any(one => span.From <= one && one <= span.Until)
-                ),
-            ],
+            Merged = [.. file.Merged.Where(span => versions.Append(new(file.Modified, file.Content)).Any(span.Covers))],
         };
 
     // Data that a node reads over SSH is that of the host.

@@ -8,8 +8,28 @@ using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Jobs.Merging;
 
+/// <summary>Identifies a state of a file. Programs can give several contents the same time.</summary>
+/// <param name="Modified">When it was last modified.</param>
+/// <param name="Content">The beginning of the hash that it was copied with; null if that is not known.</param>
+internal readonly record struct StateId(long Modified, string? Content = null)
+{
+    public static StateId Of(TrashedVersion version) => new(version.Was!.Mtime, ContentOf(version.Hash));
+
+    public static string? ContentOf(ContentHash? hash) =>
+        hash is null ? null : Convert.ToHexStringLower(hash.Value.Span[..8]);
+}
+
 /// <summary>A range of modification times of a file, in nanoseconds by the clock of its machine.</summary>
-internal sealed record MergedSpan(long From, long Until);
+internal sealed record MergedSpan(long From, long Until)
+{
+    /// <summary>The only content that it covers; null for any.</summary>
+    public string? Content { get; init; }
+
+    public bool Covers(StateId state) =>
+        From <= state.Modified
+        && state.Modified <= Until
+        && (Content is null || state.Content is null || Content == state.Content);
+}
 
 /// <summary>A file that may be a database, as the last run left it.</summary>
 /// <param name="Place">The store that it was read from, or the directory of the copy that was fetched.</param>
@@ -17,6 +37,12 @@ internal sealed record MergedSpan(long From, long Until);
 /// <param name="Merged">Its versions that need no merging: they were read, or have nothing to merge.</param>
 internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<MergedSpan> Merged)
 {
+    /// <summary>See <see cref="StateId.Content"/>.</summary>
+    public string? Content { get; init; }
+
+    /// <summary>The status time of a fetched file whose modification time has only whole seconds; otherwise 0.</summary>
+    public long Changed { get; init; }
+
     public bool IsOther { get; init; }
 
     public long Duplicates { get; init; }
@@ -35,7 +61,7 @@ internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<Mer
     /// <summary>Whether it shows no loss, and those versions are read only because its copy was not updated for a while.</summary>
     public bool HasOnlyGap { get; init; }
 
-    public bool Covers(long modified) => Merged.Any(span => span.From <= modified && modified <= span.Until);
+    public bool Covers(StateId state) => Merged.Any(span => span.Covers(state));
 }
 
 /// <summary>Rows that are not merged yet.</summary>
@@ -78,6 +104,7 @@ internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList
     RespectRequiredConstructorParameters = true
 )]
 [JsonSerializable(typeof(MergeRecord))]
+[JsonSerializable(typeof(string[]))]
 internal sealed partial class MergeRecordJson : JsonSerializerContext;
 
 /// <summary>
@@ -125,6 +152,14 @@ internal sealed record MergeRecord(
 
     /// <summary>Null except after a recovery.</summary>
     public CopySearch? Search { get; init; }
+
+    /// <summary>Creates <see cref="Directory"/>, and one of that name in it.</summary>
+    public static string MakeDirectory(HoldfastConfig config, string name = "")
+    {
+        const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        var parent = System.IO.Directory.CreateDirectory(Path.Combine(config.StateDirectory, Directory), ownerOnly);
+        return System.IO.Directory.CreateDirectory(Path.Combine(parent.FullName, name), ownerOnly).FullName;
+    }
 
     public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
 
@@ -197,7 +232,7 @@ internal sealed record MergeRecord(
                     MayBeMerged(one.Job, directory, version)
                     && (isInPlace || one.Record.Value?.Fetched.ContainsKey(directory) == true)
                     && one.Record.Value?.Files.GetValueOrDefault(KeyOf(PathIn(directory, version.Path)))
-                        ?.Covers(version.Was!.Mtime) != true
+                        ?.Covers(StateId.Of(version)) != true
                 );
 
         bool MergesCopy(JobConfig job) =>

@@ -27,6 +27,12 @@ internal static class RecoveredMachine
             File.Delete(Path.Combine(config.StateDirectory, Name));
     }
 
+    /// <summary>The job whose merged databases a shared store may still lack; null for none.</summary>
+    public static JobConfig? FindAwaited(HoldfastConfig config, StoreConfig shared) =>
+        config.Jobs.FirstOrDefault(job =>
+            IsAwaited(config, job) && SharedData.MergedTreeOf(config, job) == shared.Share && !shared.IsRemote
+        );
+
     /// <summary>Whether the merged databases of a job may still be absent, or lack games that only copies have.</summary>
     public static bool IsAwaited(HoldfastConfig config, JobConfig job) =>
         job.Kind == JobKind.Consolidate

@@ -13,10 +13,6 @@ internal sealed class CopyRecords(IStateDb state)
     /// <summary>The name of the copy that has a file.</summary>
     public static string PlaceOf(string store, TreePath file) => $"{store}/{TreeOf(file)}";
 
-    /// <summary>Whether the origin has deleted or renamed a file, which its copy keeps.</summary>
-    public async ValueTask<bool> IsDeletedAsync(string store, TreePath file, CancellationToken cancellation) =>
-        await FindAsync(store, file, cancellation) is { GoneAt: > 0 };
-
     /// <summary>Whether a database differs from the hash that it was copied with. Its damage would pass for a correction.</summary>
     /// <param name="store">The store.</param>
     /// <param name="file">The file.</param>
@@ -48,10 +44,8 @@ internal sealed class CopyRecords(IStateDb state)
         }
     }
 
-    private static TreePath? TreeOf(TreePath file) =>
-        file.AndAbove().FirstOrDefault(one => one.Depth == 2) is { Depth: 2 } tree ? tree : null;
-
-    private async ValueTask<BaselineEntry?> FindAsync(string store, TreePath file, CancellationToken cancellation)
+    /// <summary>The record of a file; null if it has none.</summary>
+    public async ValueTask<BaselineEntry?> FindAsync(string store, TreePath file, CancellationToken cancellation)
     {
         if (TreeOf(file) is not { } tree)
             return null;
@@ -67,4 +61,7 @@ internal sealed class CopyRecords(IStateDb state)
         }
         return null;
     }
+
+    private static TreePath? TreeOf(TreePath file) =>
+        file.AndAbove().FirstOrDefault(one => one.Depth == 2) is { Depth: 2 } tree ? tree : null;
 }

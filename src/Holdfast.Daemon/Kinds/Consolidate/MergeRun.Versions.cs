@@ -187,9 +187,9 @@ internal sealed partial class MergeRun
     {
         var steps =
             from state in wanted.DistinctBy(one => one.Mtime)
-            where !_balance.HasVersion(path, state.Mtime)
+            where !_balance.HasVersion(path, new(state.Mtime))
             orderby state.Mtime descending
-            select new VersionStep(state.Mtime, true, scratch => BecomeAsync(scratch, state));
+            select new VersionStep(new(state.Mtime), true, scratch => BecomeAsync(scratch, state));
         return MergeChainAsync(path, new(steps), cancellation);
 
         async Task<bool?> BecomeAsync(ScratchCopy scratch, Entry state)
@@ -220,7 +220,7 @@ internal sealed partial class MergeRun
                 .Where(version => MergeRecord.MayBeMerged(_job, directory, version))
                 .ToListAsync(cancellation);
             var unread = versions
-                .Where(one => !_balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime))
+                .Where(one => !_balance.HasVersion(MergeRecord.PathIn(directory, one.Path), StateId.Of(one)))
                 .ToHashSet();
             if (unread.Count == 0 || FindCopy(outer, directory) is not { } copy)
                 continue;
@@ -244,7 +244,7 @@ internal sealed partial class MergeRun
         CancellationToken cancellation
     ) =>
         new(
-            version.Was!.Mtime,
+            StateId.Of(version),
             isUnread,
             async scratch =>
             {
@@ -279,7 +279,7 @@ internal sealed partial class MergeRun
         if (chain.Count == 0)
             return true;
         await using var scratch = MakeScratch();
-        var (failures, file) = (0, default(FetchedFile));
+        var (failures, file, content) = (0, default(FetchedFile), default(string));
         if (await AdvanceAsync(null) is not { } first)
             return failures == 0;
         await using var served = ServedFile.Listen(scratch.Directory, scratch.Read);
@@ -291,7 +291,7 @@ internal sealed partial class MergeRun
 
         void Enter(MergeReport report)
         {
-            failures += _balance.AddVersion(file!, report) ? 0 : 1;
+            failures += _balance.AddVersion(file!, report, content) ? 0 : 1;
             file = null;
         }
 
@@ -301,7 +301,8 @@ internal sealed partial class MergeRun
                 Enter(report);
             while (failures < MaxFailedVersions && chain.TryDequeue(out var one))
             {
-                file = one.IsUnread ? new FetchedFile(path, one.Modified, IsEarlier: true) : null;
+                file = one.IsUnread ? new FetchedFile(path, one.State.Modified, IsEarlier: true) : null;
+                content = one.State.Content;
                 try
                 {
                     if (await one.Become(scratch) is not { } isDatabase)

@@ -56,13 +56,6 @@ internal sealed partial class MergeRun(
     /// <summary>The search that follows a recovery; null if there is none.</summary>
     public CopySearch? Search { get; set; }
 
-    public static string MakeDirectory(HoldfastConfig config, string name)
-    {
-        const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        var parent = Directory.CreateDirectory(Path.Combine(config.StateDirectory, MergeRecord.Directory), ownerOnly);
-        return Directory.CreateDirectory(Path.Combine(parent.FullName, name), ownerOnly).FullName;
-    }
-
     public static List<MergeFile> FilesOf(IEnumerable<Entry> entries) =>
         [.. entries.Select(entry => new MergeFile(entry.Path, entry.Inode))];
 
@@ -160,6 +153,8 @@ internal sealed partial class MergeRun(
         ];
         var listed = new List<(string Name, MergeRequest Request, List<Entry> Files)>();
         run.Progress.Phase = "scan";
+        if (!_isPlan)
+            MergedNames.Record(config, _job);
         foreach (var name in names)
         {
             await using var from = await OpenAsync(name, before, cancellation);
@@ -212,7 +207,7 @@ internal sealed partial class MergeRun(
         };
 
     private MergeRequest RequestFor(IStore from) =>
-        RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
+        RequestOf(config, _job, from, to, MergeRecord.MakeDirectory(config, _job.Name)) with
         {
             IsPlan = _isPlan,
             Protected = Protected,
@@ -268,20 +263,24 @@ internal sealed partial class MergeRun(
             );
             if (!_isPlan && File.Exists(earlier))
                 File.Move(earlier, Path.Combine(request.Notes, $"merged.{name}.db"), overwrite: true);
-            var files = await FilesOf(newest[name])
-                .ToAsyncEnumerable()
-                .Select(
-                    async (file, token) =>
-                        file with
-                        {
-                            IsDeleted = name != _job.From && await _copies.IsDeletedAsync(name, file.Path, token),
-                            IsDamaged = _damaged.Contains((name, file.Path)),
-                        }
-                )
-                .ToListAsync(cancellation);
-            var found = await MergeAsync(request, files, name, null, cancellation);
-            foreach (var report in found.Where(IsOfDatabase))
-                _balance.Add(name, report, isCopy: name != _job.From);
+            var rows = new Dictionary<TreePath, BaselineEntry?>();
+            foreach (var file in newest[name].Where(_ => name != _job.From))
+                rows[file.Path] = await _copies.FindAsync(name, file.Path, cancellation);
+            var files = FilesOf(newest[name])
+                .ConvertAll(file =>
+                    file with
+                    {
+                        // A copy keeps what its origin has deleted or renamed.
+                        IsDeleted = rows.GetValueOrDefault(file.Path) is { GoneAt: > 0 },
+                        IsDamaged = _damaged.Contains((name, file.Path)),
+                    }
+                );
+            foreach (var report in (await MergeAsync(request, files, name, null, cancellation)).Where(IsOfDatabase))
+            {
+                var row = rows.GetValueOrDefault(report.Database!.Value);
+                var hash = row?.Destination.Mtime == report.Modified ? row.Hash : null;
+                _balance.Add(name, report, isCopy: name != _job.From, StateId.ContentOf(hash));
+            }
         }
         // The merged databases are counted and checked in every run.
         if (_reports.Count == 0)
@@ -337,10 +336,7 @@ internal sealed partial class MergeRun(
         foreach (var file in files)
         {
             var path = MergeRecord.PathIn(copy.Directory, file.Path);
-            if (
-                _balance.HasNewer(path, copy.Directory, file.Mtime)
-                || _balance.TryKeep(path, copy.Directory, file.Mtime)
-            )
+            if (_balance.HasNewer(path, copy.Directory, file.Mtime) || _balance.TryKeep(path, copy.Directory, file))
                 continue;
             try
             {
@@ -350,7 +346,7 @@ internal sealed partial class MergeRun(
                 var report = await scratch.FillAsync(content, cancellation)
                     ? await MergeAsync(scratch, fetched, null, cancellation)
                     : NoDatabase(fetched);
-                _balance.Add(copy.Directory, report, isCopy: true);
+                _balance.AddFetched(copy.Directory, report, file);
             }
             catch (IOException e)
                 when (e is not (MergeFailedException or StoreException { Fault: StoreFault.Unavailable }))
@@ -371,7 +367,7 @@ internal sealed partial class MergeRun(
 
     private ScratchCopy MakeScratch()
     {
-        var directory = MakeDirectory(config, $"{_job.Name} fetched");
+        var directory = MergeRecord.MakeDirectory(config, $"{_job.Name} fetched");
         return new ScratchCopy(directory, () => new DriveInfo(directory).AvailableFreeSpace);
     }
 
@@ -543,8 +539,8 @@ internal sealed partial class MergeRun(
     }
 
     /// <summary>A version in a chain.</summary>
-    /// <param name="Modified">When it was last modified.</param>
+    /// <param name="State">What identifies it.</param>
     /// <param name="IsUnread">Whether it is merged. Otherwise it only leads to the next one.</param>
     /// <param name="Become">Gives a scratch copy its content. Returns whether that is a database; null ends the chain.</param>
-    private sealed record VersionStep(long Modified, bool IsUnread, Func<ScratchCopy, Task<bool?>> Become);
+    private sealed record VersionStep(StateId State, bool IsUnread, Func<ScratchCopy, Task<bool?>> Become);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
 using Holdfast.Adapters.Stores;
 using Holdfast.Daemon.Configuration;
@@ -46,12 +47,16 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     /// <summary>What became of each merged database.</summary>
     public List<MergeReport> Notices { get; } = [];
 
-    /// <summary>Fetches all that are shared as the tree, on a machine that has not merged before.</summary>
-    public async Task<MergeObstacle?> BeginAsync(bool isRecovered, CancellationToken cancellation)
+    /// <summary>Fetches all with one of the names, on a machine that has not merged before.</summary>
+    public async Task<MergeObstacle?> BeginAsync(
+        List<MergedName> names,
+        bool isRecovered,
+        CancellationToken cancellation
+    )
     {
         var into = MergeRecord.RuleOf(job).Into;
-        var hasNone = !await HasAnyAsync(to, into, cancellation);
-        var obstacle = await RunAsync(into.Matches, hasNone, cancellation);
+        var hasNone = !await HasAnyAsync(into, cancellation);
+        var obstacle = await RunAsync(file => names.Exists(name => name.Matches(file)), hasNone, cancellation);
         return obstacle is null && isRecovered && hasNone && Newest is null && !IsApproved
             ? new MergeObstacle(
                 "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
@@ -145,7 +150,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     {
         var merged = states
             .ToAsyncEnumerable()
-            .Where(async (one, token) => !await IsNewAsync(one.Store, one.State, token));
+            .Where(async (one, token) => !await IsUnmergedAsync(one.Store, one.State, token));
         if (await merged.FirstOrDefaultAsync(cancellation) is not var (holder, _, state))
             return null;
         Newest = Math.Max(Newest ?? 0, state.Mtime);
@@ -168,7 +173,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         if (own is null)
             return new MergeObstacle(recreated, IsQuestion: false);
         // One that the application has rebuilt without the tables of Holdfast has most of its size.
-        if (!_lost.Contains(name) && !(own.Size < state.Size / 2 && await IsNewAsync(to, own, cancellation)))
+        if (!_lost.Contains(name) && !(own.Size < state.Size / 2 && await IsUnmergedAsync(to, own, cancellation)))
             return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
                 ? new MergeObstacle(
                     $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it",
@@ -190,10 +195,10 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         return null;
     }
 
-    private static ValueTask<bool> HasAnyAsync(IStore to, MergedName into, CancellationToken cancellation) =>
+    private ValueTask<bool> HasAnyAsync(MergedName into, CancellationToken cancellation) =>
         to.ListAsync(new ListRequest(Scope.All, TopFiles), cancellation)
             .Where(entry => entry.IsFile && into.Matches(entry.Path.ToString()))
-            .AnyAsync(async (file, token) => !await IsNewAsync(to, file, token), cancellation);
+            .AnyAsync(async (file, token) => !await IsUnmergedAsync(to, file, token), cancellation);
 
     private static string Describe(CopyHolder? holder, Entry? state) =>
         holder is null || state is null
@@ -208,23 +213,29 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         await to.StatAsync(TreePath.From($"{path}-wal"), cancellation)
         ?? await to.StatAsync(TreePath.From($"{path}-journal"), cancellation);
 
-    // An application that finds no database makes one. Only the confined process that merges may let SQLite open it.
-    private static async Task<bool> IsNewAsync(IStore store, Entry file, CancellationToken cancellation)
+    // An application that finds no database makes one, and an ordinary share has sources of any size with such names.
+    // Only the confined process that merges may let SQLite open it.
+    private async Task<bool> IsUnmergedAsync(IStore store, Entry file, CancellationToken cancellation)
     {
-        if (!file.IsFile || file.Size > MaxNew)
+        if (!file.IsFile || (file.Size > MaxNew && HostTree.IsMerged(tree)))
             return false;
-        var start = new byte[file.Size];
+        // Each read ends with a page.
+        var pages = new byte[DatabaseFiles.LargestPage];
         try
         {
             await using var content = await store.OpenReadAsync(file, cancellation);
             await using var stream = new ContentStream(content);
-            await stream.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+            while (await stream.ReadAtLeastAsync(pages, pages.Length, false, cancellation) is > 0 and var length)
+            {
+                if (Array.Exists(Markers, marker => pages.AsSpan(0, length).IndexOf(marker) >= 0))
+                    return false;
+            }
+            return true;
         }
         catch (StoreException e) when (IsDamage(e))
         {
             return false;
         }
-        return !Array.Exists(Markers, marker => start.AsSpan().IndexOf(marker) >= 0);
     }
 
     // Other faults pass, and the next run gets the newest state.

@@ -46,7 +46,7 @@ public sealed class MergeBalanceTests
                 balance =>
                 {
                     balance.Add("copies", report with { Modified = 50 }, isCopy: true);
-                    foreach (var time in ((long[])[20, 30]).Where(time => !balance.HasVersion(Database, time)))
+                    foreach (var time in ((long[])[20, 30]).Where(time => !balance.HasVersion(Database, new(time))))
                     {
                         read.Add(time);
                         balance.AddVersion(new FetchedFile(Database, time, true), report with { Problem = problem });
@@ -55,6 +55,48 @@ public sealed class MergeBalanceTests
             );
 
         Assert.Equal([30, 30], read);
+    }
+
+    [Fact]
+    public void A_content_that_was_merged_is_remembered_while_it_exists()
+    {
+        var report = new MergeReport { Database = Database, Modified = 20 };
+        var (record, known) = (default(MergeRecord), new List<bool>());
+
+        foreach (
+            var (current, version) in ((string, string)[])[("a", "x"), ("b", "a"), ("b", "a"), ("c", "b"), ("c", "a")]
+        )
+            record = Run(
+                record,
+                balance =>
+                {
+                    balance.Add("copies", report, isCopy: true, current);
+                    known.Add(balance.HasVersion(Database, new(20, version)));
+                }
+            );
+
+        Assert.Equal([false, true, true, true, false], known);
+    }
+
+    [Theory]
+    [InlineData(5_000_000_000, 7, true)]
+    [InlineData(5_000_000_000, 8, false)]
+    [InlineData(5_000_000_001, 8, true)]
+    public void A_file_with_a_coarse_time_is_fetched_again_when_its_status_changes(long time, long changed, bool isKept)
+    {
+        var file = new Entry
+        {
+            Path = Database,
+            Kind = EntryKind.File,
+            Mtime = time,
+            Ctime = 7,
+        };
+        var record = Run(
+            null,
+            balance => balance.AddFetched("spot", new() { Database = Database, Modified = time }, file)
+        );
+
+        Assert.Equal(isKept, new MergeBalance(record, _time).TryKeep(Database, "spot", file with { Ctime = changed }));
     }
 
     [Fact]
