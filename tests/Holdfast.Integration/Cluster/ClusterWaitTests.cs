@@ -75,6 +75,21 @@ public sealed class ClusterWaitTests : IDisposable
     }
 
     [Fact]
+    public async Task A_damaged_database_is_named_with_the_cause()
+    {
+        var spot = await JoinAsync(await StartHubAsync(copies: 1));
+        Sql(spot.At("games/a.db"), "CREATE TABLE games AS SELECT randomblob(900) FROM generate_series(1, 200)");
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        Shell.Run("dd if=/dev/zero of=\"$1\" bs=4096 seek=1 count=9 conv=notrunc status=none", spot.At("games/a.db"));
+
+        using var waiting = spot.Start("cluster", "wait");
+        var reason = await waiting.StandardOutput.ReadLineAsync();
+        waiting.Kill();
+
+        Assert.Matches(@"\(a\.db: .*damaged", reason);
+    }
+
+    [Fact]
     public async Task Commits_in_the_log_of_a_full_disk_are_copied()
     {
         var hub = await StartHubAsync(copies: 1);
@@ -158,7 +173,10 @@ public sealed class ClusterWaitTests : IDisposable
         var linked = await spot.RunAsync("cluster", "wait", spot.At("games"));
         Assert.StartsWith($"{spot.At("games/outside")} is a link to", Assert.Single(linked.Error.Trim().Split('\n')));
         Assert.Equal(1, linked.Code);
-        await RefusedAsync("no job copies logs");
+        File.Delete(spot.At("games/outside"));
+        var all = await spot.RunAsync("cluster", "wait");
+        Assert.Contains("no job copies logs", all.Error, StringComparison.Ordinal);
+        Assert.Equal((1, "games: 1 copy"), (all.Code, all.Output.Trim().Split('\n')[^1]));
         await RefusedAsync("games gets only 1 copy", spot.At("games"), "--copies", "2");
         await RefusedAsync("expected a number from 1", "--copies", "0");
         await spot.Daemon!.KillAsync();

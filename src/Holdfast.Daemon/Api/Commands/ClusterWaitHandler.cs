@@ -45,7 +45,16 @@ internal static class ClusterWaitHandler
                 var progress = answer?.View.Progress?.FirstOrDefault(one => one.Share == mark.Share);
                 var needed = progress is null ? copies : CheckNeeded(progress, copies);
                 var count = mark.Count(progress);
-                if (count >= needed)
+                if (needed == 0)
+                {
+                    marks.Remove(mark);
+                    exit = ExitCode.Failed;
+                    await call.Sink.ErrorAsync(
+                        $"no job copies {mark.Share}; add it to 'shares' of a replicate job, or name paths in other shares",
+                        cancellation
+                    );
+                }
+                else if (count >= needed)
                 {
                     marks.Remove(mark);
                     await call.Sink.OutputAsync(
@@ -69,10 +78,7 @@ internal static class ClusterWaitHandler
         : throw new UsageException("cluster wait: --copies: expected a number from 1");
 
     private static int CheckNeeded(CopyProgress progress, int? copies) =>
-        progress.Needed == 0
-            ? throw new UsageException(
-                $"no job copies {progress.Share}; add it to 'shares' of a replicate job, or name paths in other shares"
-            )
+        progress.Needed == 0 ? 0
         : copies > progress.Needed
             ? throw new UsageException(
                 $"cluster wait: --copies: {progress.Share} gets only {HumanFormat.Of(progress.Needed, "copy", "copies")}"

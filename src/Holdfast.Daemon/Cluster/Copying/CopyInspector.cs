@@ -16,6 +16,8 @@ internal sealed class CopyInspector(
     TimeProvider time
 )
 {
+    private const int MaxFindings = 1000;
+
     /// <summary>Opens a copy as a source. A damaged file cannot be read, and has the copy verified.</summary>
     /// <exception cref="StoreException">Its store is not there.</exception>
     public async ValueTask<IStore> OpenAsync(HeldCopy copy, CancellationToken cancellation)
@@ -38,6 +40,18 @@ internal sealed class CopyInspector(
         (await state.Baselines.PairsAsync(copy.Rule, cancellation))
             .LastOrDefault(one => one.Store == CopyRuns.NameOf(copy))
             .Pair;
+
+    /// <summary>Names a file that could not be copied, with the cause; null if no finding has one.</summary>
+    public async ValueTask<string?> DescribeFailureAsync(
+        HeldCopy copy,
+        IReadOnlyList<TreePath> missed,
+        CancellationToken cancellation
+    ) =>
+        (await state.Findings.OpenAsync(copy.Rule, MaxFindings, cancellation))
+            .Select(one => one.Finding)
+            .Where(finding => finding.Store == CopyRuns.NameOf(copy) && missed.Contains(finding.Path))
+            .Select(finding => $"{finding.Path}: {finding.Message}")
+            .FirstOrDefault();
 
     /// <summary>Compares a copy with its records.</summary>
     /// <returns>The names that are missing or damaged; null if the copy is gone as a whole.</returns>

@@ -284,7 +284,9 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         else services.Copies.Note(_copy);
         if (isFirst) services.Completed();
         services.Changed();
-        return DescribeMissing(run.State == RunState.Partial ? run.Message ?? SomeFiles : null);
+        if (run.State != RunState.Partial) return DescribeMissing(null);
+        var example = await services.Inspector.DescribeFailureAsync(_copy, run.Missed!, cancellation);
+        return DescribeMissing((run.Message ?? SomeFiles) + (example is null ? "" : $" ({example})"));
 
         Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, Rule, source, async token => TreeStore.Without(await open(copy, token), deleted), names, _missed, progress => services.Copies.Follow(copy, progress),
             (store, token) => services.Room.OfferAsync(copy, store, token), cancellation);
