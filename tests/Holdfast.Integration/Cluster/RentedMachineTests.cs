@@ -33,6 +33,23 @@ public sealed class RentedMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_hub_that_is_writing_the_next_set_passes_on_the_last_one_from_a_trainer()
+    {
+        var hub = await StartHubAsync(
+            "sets: { kind: distribute, from: training, to: sets, quiet: 1s, marker: done }",
+            """made: { kind: local, path: "{data}/made", share: training }"""
+        );
+        hub.Write("made/positions", "first");
+        hub.Write("made/done", "");
+        await ArrivalAsync((await StartTrainerAsync(hub)).At("sets/current/positions"), "first");
+        hub.Write("made/positions", "half of the second");
+
+        var late = await StartTrainerAsync(hub, "late");
+
+        await ArrivalAsync(late.At("sets/current/positions"), "first");
+    }
+
+    [Fact]
     [Trait("lane", "long")]
     public async Task A_copy_serves_the_set_of_a_machine_that_vanished_and_its_share_to_the_one_that_replaces_it()
     {
@@ -148,26 +165,29 @@ public sealed class RentedMachineTests : IDisposable
             ClusterFixture.Patience
         );
 
-    private async Task<ClusterMachine> StartHubAsync(string jobs)
+    private async Task<ClusterMachine> StartHubAsync(string jobs, string store = "")
     {
         var hub = _scene.Make(
             "hub",
             $$"""
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
-            stores: { copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% } }
+            stores:
+              copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
+              {{store}}
             jobs: { {{jobs}} }
             """
         );
         Directory.CreateDirectory(hub.At("copies"));
+        Directory.CreateDirectory(hub.At("made"));
         await RunAsync(hub, "", "cluster", "init", "--name", "hub");
         await hub.StartAsync();
         return hub;
     }
 
-    private async Task<ClusterMachine> StartTrainerAsync(ClusterMachine hub)
+    private async Task<ClusterMachine> StartTrainerAsync(ClusterMachine hub, string name = "trainer")
     {
         var trainer = _scene.Make(
-            "trainer",
+            name,
             """stores: { sets: { kind: local, path: "{data}/sets", receive: training } }"""
         );
         Directory.CreateDirectory(trainer.At("sets"));

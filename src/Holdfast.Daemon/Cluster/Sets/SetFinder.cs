@@ -29,7 +29,8 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
         var direct = routes
             .OrderByDescending(route => (route.Node ?? delivery.Origin) == delivery.Sender)
             .Concat(FromParts(delivery));
-        var isTried = delivery.Relay == self || routes.Any(route => route.Node == delivery.Relay);
+        // A coordinator that has made the set is asked again: its share may have the next one by now.
+        var isTried = delivery.Relay == self || delivery.From.Contains(delivery.Relay);
         return delivery.Relay is { } relay && !isTried ? direct.Append(Whole(delivery, relay)) : direct;
     }
 
@@ -46,6 +47,7 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
                 .Concat(delivery.From.Where(node => node != self).Select(node => Whole(delivery, node)))
                 .Append(Origin(delivery))
                 .Concat(FromParts(delivery))
+                .OrderBy(route => route.Node != self)
         )
         {
             IStore? tree = null;

@@ -66,10 +66,10 @@ internal sealed class SetTrees(
             return null;
         if (receivers.FirstOrDefault(receiver => receiver.CanServe(name.Share, name.Set)) is { } receiver)
             return new StaticTree(receiver.OpenSetAsync);
-        var own = tree.Node == node ? trees.Shares.FirstOrDefault(share => share.Name == name.Share) : null;
         var mayRelay = whole is null && delivery.Relay == node;
-        if (mayRelay && delivery.Set is { } set && set.Id == name.Set && (own is null || set.IsCombined))
+        if (mayRelay && delivery.Set is { } set && set.Id == name.Set)
             return new StaticTree(cancellation => finder.RelayAsync(delivery, cancellation));
+        var own = tree.Node == node ? trees.Shares.FirstOrDefault(share => share.Name == name.Share) : null;
         var open = own is not null ? own.OpenWholeAsync : trees.FindLastState(tree with { Share = name.Share });
         return open is null ? null : new StaticTree(cancellation => SelectAsync(open, delivery, cancellation));
     }
