@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Configuration;
 
@@ -36,15 +37,20 @@ internal static class SharedData
 
     /// <summary>
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
-    /// that keeps copies of the share keeps copies of them too.
+    /// that keeps copies of the share keeps copies of them too. The tree has all files at the top of the store, except those
+    /// of other jobs: a merged database may have been renamed.
     /// </summary>
-    public static IEnumerable<(StoreConfig Store, JobConfig Job)> MergedShares(HoldfastConfig config)
+    public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters)> MergedShares(HoldfastConfig config)
     {
-        foreach (var job in config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.MergesDatabases))
+        var jobs = config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.MergesDatabases).ToList();
+        foreach (var job in jobs)
         {
-            if (MergedStoreOf(config, job) is { Share: null } store && MergedTreeOf(config, job) is { } name)
-                yield return (store with { Share = name, Parts = 1 }, job);
+            if (MergedStoreOf(config, job) is not { Share: null } store || MergedTreeOf(config, job) is not { } name) continue;
+            var others = jobs.Where(other => other != job && MergedStoreOf(config, other) == store && MergedTreeOf(config, other) is not null);
+            yield return (store with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{PatternOf(job)}", .. others.Select(other => $"- /{PatternOf(other)}")]);
         }
+
+        static string PatternOf(JobConfig job) => MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;
     }
 
     /// <summary>The store with the merged databases of a job.</summary>

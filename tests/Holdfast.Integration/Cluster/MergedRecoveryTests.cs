@@ -51,24 +51,29 @@ public sealed class MergedRecoveryTests : IDisposable
         await UntilMergedAsync(hub, Kept);
     }
 
-    [Fact]
-    public async Task A_database_with_an_earlier_name_keeps_its_copies_and_comes_back()
+    [Theory]
+    [InlineData("second")]
+    [InlineData("own")]
+    public async Task Files_beside_the_merged_database_come_back_unless_they_were_deleted(string holder)
     {
-        var hub = await StartHubAsync(Disk, holder: "second");
-        await _scene.AddStorageAsync(hub);
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder);
+        if (holder == "second")
+            await _scene.AddStorageAsync(hub);
         await MergeAndPruneAsync(hub);
-        hub.Configure(hub.Configuration.Replace("all.db", "next.db", StringComparison.Ordinal));
-        await hub.Daemon!.TerminateAsync();
-        await hub.StartAsync();
-        await UntilMergedAsync(hub, Kept);
-        ClusterMachine.Run("sqlite3", "-cmd", ".timeout 9000", hub.At("canon", "all.db"), "CREATE TABLE marks (id)");
+        foreach (var name in (string[])["renamed.old", "deleted.db"])
+            File.Copy(hub.At("canon", "all.db"), hub.At("canon", name));
         (await hub.RunAsync("cluster", "wait")).Ended(0);
-        (await hub.RunAsync("run", "self")).Ended(0);
+        File.Delete(hub.At("canon", "deleted.db"));
+        ClusterMachine.Run("sqlite3", hub.At("canon", "renamed.old"), "INSERT INTO games VALUES ('own')");
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
 
         await RecoverAsync(hub);
 
         await UntilMergedAsync(hub, Kept);
-        Assert.Contains("marks", Shell.Run("sqlite3 \"$1\" .tables", hub.At("canon", "all.db")));
+        var last = Shell.Run("sqlite3 \"$1\" 'SELECT max(id) FROM games'", hub.At("canon", "renamed.old"));
+        Assert.Equal("own", last.Trim());
+        Assert.False(File.Exists(hub.At("canon", "deleted.db")));
     }
 
     [Fact]

@@ -88,7 +88,7 @@ internal sealed class ClusterService
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
         var shares = Config.Stores.Where(store => store.Share is not null)
             .Select(store => Watch(store, isEphemeral, Stores))
-            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, MergedNames.FiltersOf(Config, one.Job))))
+            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters)))
             .ToArray();
         Parts.Shares = shares;
         ClusterAgent? agent = null;

@@ -9,7 +9,7 @@ namespace Holdfast.Daemon.Cluster.Trees;
 
 /// <summary>
 /// All contents that a copy has of its files, the current one and the versions, each as <c>PATH/MTIME</c>. A listing has
-/// no directories and no order, and its scope names the files.
+/// no directories and no order, and its scope names the files. Versions and deleted files have no links.
 /// </summary>
 internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposable? records = null)
     : ReadOnlyWrapper(copy)
@@ -34,10 +34,16 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
+        var deleted = new HashSet<TreePath>();
+        foreach (var recorded in await versions.CopiesToAsync(Facts.Uuid, cancellation))
+        {
+            var rows = await versions.GoneAsync(recorded.Pair, long.MaxValue, 0, int.MaxValue, cancellation);
+            deleted.UnionWith(rows.Select(row => row.Path));
+        }
         await foreach (var entry in Inner.ListAsync(request, cancellation).Where(entry => entry.IsFile))
-            yield return StateOf(entry.Path, entry);
+            yield return StateOf(entry.Path, entry with { Links = deleted.Contains(entry.Path) ? 0 : 1 });
         await foreach (var version in ListVersionsAsync(request.Scope, cancellation))
-            yield return StateOf(version.Path, version.Was!);
+            yield return StateOf(version.Path, version.Was! with { Links = 0 });
     }
 
     public override ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.State.Merging;
@@ -104,7 +105,6 @@ internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList
     RespectRequiredConstructorParameters = true
 )]
 [JsonSerializable(typeof(MergeRecord))]
-[JsonSerializable(typeof(string[]))]
 internal sealed partial class MergeRecordJson : JsonSerializerContext;
 
 /// <summary>
@@ -153,14 +153,6 @@ internal sealed record MergeRecord(
     /// <summary>Null except after a recovery.</summary>
     public CopySearch? Search { get; init; }
 
-    /// <summary>Creates <see cref="Directory"/>, and one of that name in it.</summary>
-    public static string MakeDirectory(HoldfastConfig config, string name = "")
-    {
-        const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        var parent = System.IO.Directory.CreateDirectory(Path.Combine(config.StateDirectory, Directory), ownerOnly);
-        return System.IO.Directory.CreateDirectory(Path.Combine(parent.FullName, name), ownerOnly).FullName;
-    }
-
     public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
 
     public static MergeRule RuleOf(JobConfig job)
@@ -206,10 +198,18 @@ internal sealed record MergeRecord(
         && job.Filters.DecideFromRoot(path, false).Included
         && !IsExcludedCopy(job, PathIn(directory, path));
 
-    /// <summary>Whether a rule that names the node excludes a path that begins with <c>NODE.ID/SHARE</c>.</summary>
-    public static bool IsExcludedCopy(JobConfig job, TreePath path) =>
-        job.Filters.DecideFromRoot(path, false) is { Included: false, Rule: { } rule }
-        && rule.Text.Contains(path.ToString().Split('/')[0], StringComparison.Ordinal);
+    /// <summary>
+    /// Whether a path that begins with <c>NODE.ID/SHARE</c> is no source: a rule that names the node excludes it, or it
+    /// only lies beside merged databases.
+    /// </summary>
+    public static bool IsExcludedCopy(JobConfig job, TreePath path)
+    {
+        var names = path.ToString().Split('/');
+        if (names is [_, var tree, var file] && HostTree.IsMerged(tree) && !RuleOf(job).Into.Matches(file))
+            return true;
+        return job.Filters.DecideFromRoot(path, false) is { Included: false, Rule: { } rule }
+            && rule.Text.Contains(names[0], StringComparison.Ordinal);
+    }
 
     /// <summary>The path of a file of a copy in the store around it.</summary>
     public static TreePath PathIn(string directory, TreePath path) =>

@@ -37,7 +37,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var last = MergeRecord.Read(config, run.Job);
         var recovery = RecoveryOf(run, to, last);
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
-        var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(MergedNames.Of(config, run.Job), isRecovered, cancellation);
+        var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
         while (true)
         {
@@ -146,7 +146,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         await _comparing.WaitAsync(cancellation);
         try
         {
-            var notes = MergeRecord.MakeDirectory(config, $"{job.Name}.compared");
+            var notes = MergeRun.MakeDirectory(config, $"{job.Name}.compared");
             foreach (var file in Directory.EnumerateFiles(notes)) File.Delete(file);
             await process.RunAsync(MergeRun.RequestOf(config, job, from, to, notes) with { IsPlan = true }, MergeRun.FilesOf(files), report =>
             {

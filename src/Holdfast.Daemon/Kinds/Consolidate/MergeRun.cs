@@ -56,6 +56,13 @@ internal sealed partial class MergeRun(
     /// <summary>The search that follows a recovery; null if there is none.</summary>
     public CopySearch? Search { get; set; }
 
+    public static string MakeDirectory(HoldfastConfig config, string name)
+    {
+        const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        var parent = Directory.CreateDirectory(Path.Combine(config.StateDirectory, MergeRecord.Directory), ownerOnly);
+        return Directory.CreateDirectory(Path.Combine(parent.FullName, name), ownerOnly).FullName;
+    }
+
     public static List<MergeFile> FilesOf(IEnumerable<Entry> entries) =>
         [.. entries.Select(entry => new MergeFile(entry.Path, entry.Inode))];
 
@@ -153,8 +160,6 @@ internal sealed partial class MergeRun(
         ];
         var listed = new List<(string Name, MergeRequest Request, List<Entry> Files)>();
         run.Progress.Phase = "scan";
-        if (!_isPlan)
-            MergedNames.Record(config, _job);
         foreach (var name in names)
         {
             await using var from = await OpenAsync(name, before, cancellation);
@@ -207,7 +212,7 @@ internal sealed partial class MergeRun(
         };
 
     private MergeRequest RequestFor(IStore from) =>
-        RequestOf(config, _job, from, to, MergeRecord.MakeDirectory(config, _job.Name)) with
+        RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
         {
             IsPlan = _isPlan,
             Protected = Protected,
@@ -367,7 +372,7 @@ internal sealed partial class MergeRun(
 
     private ScratchCopy MakeScratch()
     {
-        var directory = MergeRecord.MakeDirectory(config, $"{_job.Name} fetched");
+        var directory = MakeDirectory(config, $"{_job.Name} fetched");
         return new ScratchCopy(directory, () => new DriveInfo(directory).AvailableFreeSpace);
     }
 

@@ -47,16 +47,12 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     /// <summary>What became of each merged database.</summary>
     public List<MergeReport> Notices { get; } = [];
 
-    /// <summary>Fetches all with one of the names, on a machine that has not merged before.</summary>
-    public async Task<MergeObstacle?> BeginAsync(
-        List<MergedName> names,
-        bool isRecovered,
-        CancellationToken cancellation
-    )
+    /// <summary>Fetches all of them and the files beside them, on a machine that has not merged before.</summary>
+    public async Task<MergeObstacle?> BeginAsync(bool isRecovered, CancellationToken cancellation)
     {
         var into = MergeRecord.RuleOf(job).Into;
         var hasNone = !await HasAnyAsync(into, cancellation);
-        var obstacle = await RunAsync(file => names.Exists(name => name.Matches(file)), hasNone, cancellation);
+        var obstacle = await RunAsync(_ => true, hasNone, cancellation);
         return obstacle is null && isRecovered && hasNone && Newest is null && !IsApproved
             ? new MergeObstacle(
                 "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
@@ -122,7 +118,9 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 .GroupBy(one => one.State.Path.Parent);
             foreach (var same in newest)
             {
-                if (await ContinueAsync(same.Key, same, cancellation) is { } obstacle)
+                if (!MergeRecord.RuleOf(job).Into.Matches(same.Key.ToString()))
+                    await FetchOtherAsync(same.Key, same, cancellation);
+                else if (await ContinueAsync(same.Key, same, cancellation) is { } obstacle)
                     return obstacle;
             }
             return null;
@@ -139,6 +137,23 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             foreach (var store in opened)
                 await store.DisposeAsync();
         }
+    }
+
+    // It may be a merged database with another name. Unlike those of the job, it does not come back once it is deleted.
+    private async Task FetchOtherAsync(TreePath path, IEnumerable<HeldState> states, CancellationToken cancellation)
+    {
+        if (
+            !states.Any(one => one.State.Links > 0 && one.State.Mtime == states.First().State.Mtime)
+            || (await to.StatAsync(path, cancellation) ?? await FindLogAsync(to, path, cancellation)) is not null
+        )
+            return;
+        var fetched = await states
+            .ToAsyncEnumerable()
+            .FirstOrDefaultAsync((one, token) => TryFetchAsync(one.Store, one.State, token), cancellation);
+        var notice = fetched is null
+            ? "was gone, and all its copies are damaged"
+            : Describe(fetched.Holder, fetched.State);
+        Notices.Add(new() { Merged = path.ToString(), Notice = notice });
     }
 
     // Returns what is in the way of the copy; null if nothing is.
