@@ -21,6 +21,9 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
     /// <summary>Copies take some time; only what takes longer is told as a risk.</summary>
     internal static readonly TimeSpan Default = TimeSpan.FromMinutes(5);
 
+    // A change that has reached no copy for longer is no ordinary loss when its machine vanishes.
+    private static readonly TimeSpan LastMoments = TimeSpan.FromSeconds(90);
+
     /// <summary>What a coordinator last answered this process; null for what is kept of earlier answers.</summary>
     public CoordinatorAnswer? LastAnswer { get; init; }
 
@@ -182,7 +185,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         var (now, isSilent) = (time.GetUtcNow(), IsSilent(node, reader));
         // Rented machines vanish every day, with what they wrote in their last moments.
         if (VanishedAt(tree, node, reader) is { } end && tree.Holders.Count(copy => copy.WasComplete) is > 0 and var copies
-            && !IsLate(tree, files, end))
+            && !IsLate(tree, files, end) && !files.Any(file => file.Copies == 0 && IsLate(file, end, LastMoments)))
             return copies < tree.Copies && now - end > Default ? "at_risk" : "vanished";
         // What a silent node read on another machine is still there.
         if (isSilent && tree is { IsEphemeral: true, IsRemote: false }) return "lost";
@@ -209,8 +212,11 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         if (now - tree.Since <= Default) return false;
         var hasCopies = tree.Holders.Count(copy => copy is { Files: > 0, Missing: 0 }) >= tree.Copies;
         if (!hasCopies || tree.IsUnknown || files.Count < tree.FilesAtRisk) return true;
-        return files.Any(file => now - file.Since > Default && now - file.Since > 2 * ChangingFiles.MinDistanceOfShare(file.Size));
+        return files.Any(file => IsLate(file, now, Default));
     }
+
+    private static bool IsLate(FileAtRisk file, DateTimeOffset now, TimeSpan limit) =>
+        now - file.Since > limit && now - file.Since > 2 * ChangingFiles.MinDistanceOfShare(file.Size);
 
     /// <summary>The name of a node, or the beginning of its id when it is not known.</summary>
     internal static string NameOf(string node, Dictionary<string, ClusterNode> nodes) => nodes.GetValueOrDefault(node)?.Name ?? ClusterNode.ShortId(node);

@@ -183,7 +183,15 @@ internal sealed class ClusterService
             Log = Log,
         });
         Log.Info("cluster", "taking part", ("node", identity.Name), ("role", identity.Role.ToString().ToLowerInvariant()), ("listen", network.Addresses.Count == 0 ? "off" : string.Join(' ', network.Addresses)));
-        await agent.RunAsync(cancellation);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var reserving = identity.Role is NodeRole.Storage or NodeRole.Coordinator ? StateReserve.RunAsync(Config.StateDirectory, Log, Time, end.Token) : Task.CompletedTask;
+        try { await agent.RunAsync(cancellation); }
+        finally
+        {
+            await end.CancelAsync();
+            try { await reserving; }
+            catch (OperationCanceledException) { /* as asked */ }
+        }
     }
 
     private static IEnumerable<string> HoldersIn(ClusterState? view) =>

@@ -213,6 +213,8 @@ public sealed class ClusterReaderTests : IAsyncDisposable
 
     [Theory]
     [InlineData(0, "", "vanished", "machine-vanished", Severity.Info)]
+    [InlineData(2, "", "vanished", "machine-vanished", Severity.Info)]
+    [InlineData(5, "", "lost", "data-lost", Severity.Error)]
     [InlineData(20, "", "lost", "data-lost", Severity.Error)]
     [InlineData(0, KnownCopy.Incomplete, "lost", "data-lost", Severity.Error)]
     public async Task A_machine_that_vanishes_is_an_event_unless_its_copies_were_late_or_incomplete(int halfMinutes, string suffix, string state, string code, Severity severity)
