@@ -9,7 +9,7 @@ namespace Holdfast.Daemon.Cluster.Trees;
 
 /// <summary>
 /// All contents that a copy has of its files, the current one and the versions, each as <c>PATH/MTIME</c>. A listing has
-/// no directories and no order, and its scope names the files. Versions and deleted files have no links.
+/// no directories and no order, and its scope names the files. Versions and deleted files have a link count of 0.
 /// </summary>
 internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposable? records = null)
     : ReadOnlyWrapper(copy)

@@ -226,7 +226,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         };
     }
 
-    // Such times are coarse, or were set by a program. Each holder has its own status time, so others do not use it.
+    // Two contents can share a time in whole seconds. Precise times skip this check: each holder has another ctime.
     private static long ChangedOf(Entry file) => file.Mtime % 1_000_000_000 == 0 ? file.Ctime : 0;
 
     private static FileRecord Trim(FileRecord file, List<StateId> versions) =>
