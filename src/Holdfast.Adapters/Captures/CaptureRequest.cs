@@ -56,6 +56,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             if (MayHold) json.WriteBoolean("hold", true);
             if (!MayCopy) json.WriteBoolean("copy", false);
             if (IsCheckedLater) json.WriteBoolean("later", true);
+            if (Place.IsReopened) json.WriteBoolean("reopened", true);
             json.WriteEndObject();
         }
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
@@ -73,7 +74,11 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             root.GetProperty("mounts").GetBoolean() ? MountRule.Include : MountRule.Skip,
             TreePath.FromBytes(root.GetProperty("path").GetBytesFromBase64()),
             root.GetProperty("inode").GetUInt64(),
-            root.GetProperty("size").GetInt64()) { IsUnchecked = root.TryGetProperty("unchecked", out var skips) && skips.GetBoolean() };
+            root.GetProperty("size").GetInt64())
+        {
+            IsUnchecked = root.TryGetProperty("unchecked", out var skips) && skips.GetBoolean(),
+            IsReopened = root.TryGetProperty("reopened", out var reopened) && reopened.GetBoolean(),
+        };
         return new CaptureRequest(place, root.GetProperty("staging").GetString()!)
         {
             IsReceived = root.TryGetProperty("received", out var received) && received.GetBoolean(),

@@ -97,6 +97,19 @@ public sealed class CaptureSite : IDisposable
     /// <summary>Whether another process uses the shared memory that has this descriptor.</summary>
     public static bool IsAttached(int shared) => Calls.TestLock(shared, DatabaseFiles.AttachedLock, 1) > 0;
 
+    /// <summary>Whether the file with this descriptor has lost its name.</summary>
+    public static bool IsDeleted(int file) => Calls.StatX(file, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0 || stat.Links == 0;
+
+    /// <summary>Whether the database is in WAL mode.</summary>
+    public bool HasLogFormat()
+    {
+        Span<byte> format = stackalloc byte[1];
+        return Calls.PRead(File, format, DatabaseFiles.FormatAt) == 1 && format[0] == DatabaseFiles.LogFormat;
+    }
+
+    /// <summary>Whether it has at most <see cref="DatabaseFiles.SmallBytes"/>.</summary>
+    public bool IsSmall() => Calls.StatX(File, [], At.EmptyPath, EntryStat.Mask, out var stat) >= 0 && stat.Size <= DatabaseFiles.SmallBytes;
+
     /// <summary>Bytes of the log of the database; 0 if it has none.</summary>
     public long LogSize() => Calls.StatX(Directory, [.. Name.Span, .. DatabaseFiles.Log], At.SymlinkNoFollow, EntryStat.Mask, out var stat) < 0 ? 0 : (long)stat.Size;
 

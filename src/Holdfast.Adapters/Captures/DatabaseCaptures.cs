@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Holdfast.Adapters.Captures.Checking;
 using Holdfast.Adapters.Files;
@@ -18,12 +19,16 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
     private const int BufferSize = 1 << 20;
 
     private const int Nobody = 65534;
+    private static readonly TimeSpan ReopenedFor = TimeSpan.FromHours(1);
     private readonly SemaphoreSlim _turn = new(AtOnce);
 
     // The copies need much room, and checking them much time.
     private readonly SemaphoreSlim _firstCopy = new(1);
     private readonly RestartingCalls _calls = new(LinuxSystemCalls.Instance);
     private readonly KnownDatabases<(string Root, TreePath Path, ulong Inode)> _known = new();
+
+    // When databases last changed while they were read.
+    private readonly ConcurrentDictionary<(string Root, TreePath Path, ulong Inode), long> _interrupted = new();
 
     /// <summary>How long a copy may stand still.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
@@ -97,8 +102,16 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
         _firstCopy.Dispose();
     }
 
-    private async ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, bool mayHold, CancellationToken cancellation) =>
-        (await StageAsync(place.Size, staging => Task.FromResult<CaptureRequest?>(new CaptureRequest(place, staging)), mayHold, cancellation))!;
+    private async ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, bool mayHold, CancellationToken cancellation)
+    {
+        if (_interrupted.TryGetValue(KeyOf(place), out var at) && time.GetElapsedTime(at) < ReopenedFor) place = place with { IsReopened = true };
+        try { return (await StageAsync(place.Size, staging => Task.FromResult<CaptureRequest?>(new CaptureRequest(place, staging)), mayHold, cancellation))!; }
+        catch (CaptureException failure) when (failure.Fault == CaptureFault.Changed && !place.IsReopened)
+        {
+            NoteFailure(place, failure);
+            return await CaptureAsync(place with { IsReopened = true }, mayHold, cancellation);
+        }
+    }
 
     private async ValueTask<CapturedDatabase?> StageAsync(long size, Func<string, Task<CaptureRequest?>> prepare, bool mayHold, CancellationToken cancellation)
     {
@@ -152,13 +165,23 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
             opened.Push(pages);
             var logged = LoggedPages.Read(_calls, pages, length);
             var check = _known.Begin(KeyOf(place), logged.PageSize, logged.Size, request.IsCheckedLater);
-            return new HeldDatabase(_calls, process, database, logged, check, request.MayCopy ? MakeRest(staging) : null, request.LongestHold, time, () => _turn.Release());
+            return new HeldDatabase(_calls, process, database, logged, check, request.MayCopy ? MakeRest(staging) : null, request.LongestHold, time, () => _turn.Release())
+            {
+                Failed = failure => NoteFailure(place, failure),
+            };
         }
         catch
         {
             foreach (var one in opened) one.Dispose();
             throw;
         }
+    }
+
+    private void NoteFailure(DatabasePlace place, CaptureException failure)
+    {
+        if (failure.Fault != CaptureFault.Changed) return;
+        foreach (var old in _interrupted.Where(one => time.GetElapsedTime(one.Value) >= ReopenedFor)) _interrupted.TryRemove(old);
+        _interrupted[KeyOf(place)] = time.GetTimestamp();
     }
 
     private static (string Root, TreePath Path, ulong Inode) KeyOf(DatabasePlace place) => (place.Root, place.Path, place.Inode);

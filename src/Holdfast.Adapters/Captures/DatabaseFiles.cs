@@ -12,6 +12,9 @@ public static class DatabaseFiles
     /// <summary>Bytes of the largest pages.</summary>
     public const int LargestPage = 65536;
 
+    /// <summary>Bytes that can be copied between two connections of an application.</summary>
+    public const long SmallBytes = 256L << 20;
+
     /// <summary>Bytes a database begins with.</summary>
     public static ReadOnlySpan<byte> Magic => "SQLite format 3\0"u8;
 

@@ -44,6 +44,9 @@ internal sealed class HeldDatabase : CapturedDatabase
         _timer = time.CreateTimer(_ => CopyRest(), null, longest, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Called if the process does not confirm what was read.</summary>
+    public required Action<CaptureException> Failed { get; init; }
+
     /// <inheritdoc/>
     public override int Read(Span<byte> buffer, long offset)
     {
@@ -124,6 +127,11 @@ internal sealed class HeldDatabase : CapturedDatabase
             await _process.SendAsync(isProven || !_check.IsLater ? CaptureAnswer.End : CaptureAnswer.CheckAndEnd);
             if (await _process.AnswerAsync(CancellationToken.None)) throw new CaptureException(CaptureFault.Failed, "the process that reads it gave an unexpected answer");
             if (!isProven) _check.Confirm();
+        }
+        catch (CaptureException failure)
+        {
+            Failed(failure);
+            throw;
         }
         finally { End(); }
     }

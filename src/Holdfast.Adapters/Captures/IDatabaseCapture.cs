@@ -12,6 +12,9 @@ public sealed record DatabasePlace(string Root, MountRule Mounts, TreePath Path,
 {
     /// <summary>Whether it is copied although it is damaged.</summary>
     public bool IsUnchecked { get; init; }
+
+    /// <summary>Whether an application opened or closed it while it was read, and will probably do so again.</summary>
+    public bool IsReopened { get; init; }
 }
 
 /// <summary>Makes whole copies of databases that others are at work on. Nothing is ever written where they lie.</summary>

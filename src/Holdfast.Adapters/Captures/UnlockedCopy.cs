@@ -81,7 +81,7 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
     private bool IsRecoverable()
     {
         var (start, length) = DatabaseFiles.Locks;
-        if (Read(site.File, DatabaseFiles.FormatAt, 1) is [DatabaseFiles.LogFormat])
+        if (site.HasLogFormat())
             return true;
         if (Check(calls.TestLock(site.File, start, length), "fcntl") == 0)
             return true;

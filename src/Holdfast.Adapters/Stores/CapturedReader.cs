@@ -35,7 +35,12 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry before, En
                 return default;
             }
             var read = captured.Read(buffer.Span[..wanted], _offset);
-            if (read == 0) throw new CaptureException(CaptureFault.Damaged, $"it ends after {_offset} of {captured.Size} bytes");
+            if (read == 0)
+            {
+                // Its application may have made it smaller when closing it.
+                await captured.CompleteAsync(cancellation);
+                throw new CaptureException(CaptureFault.Damaged, $"it ends after {_offset} of {captured.Size} bytes");
+            }
             _offset += read;
             return new ContentBlock(read, 0);
         }

@@ -30,6 +30,9 @@ public static class CaptureProgram
         return failure is null ? 0 : 1;
     }
 
+    /// <summary>The files beside the database of a site.</summary>
+    internal static SideFiles SideFilesOf(CaptureSite site) => new(site.OpenBeside, CaptureSite.IsAttached, CaptureSite.IsDeleted);
+
     private static CaptureException? Take(string asked, TextWriter output, EndOrder order, TimeProvider time)
     {
         try
@@ -41,7 +44,7 @@ public static class CaptureProgram
             void Beat() => Write(output, CaptureAnswer.Beat);
             if (request.IsReceived)
             {
-                new SnapshotTaker(place, time, Beat).CheckReceived();
+                new SnapshotTaker(place, time, Beat).CheckCopy();
                 return null;
             }
             if (request.IsClosed)
@@ -55,7 +58,15 @@ public static class CaptureProgram
                 Environment.Exit(1);
             });
             var taker = new SnapshotTaker(place, time, Beat) { IsUnchecked = request.Place.IsUnchecked };
+            bool TryRead(bool locks) => TryReadHeld(request, site, place, taker, locks, output, order, Beat);
             CaptureException? unlocked = null;
+            // With a lock, an application that closes the database skips its checkpoint. So that way comes last.
+            if (site.HasLogFormat())
+            {
+                if (!request.Place.IsReopened && TryRead(locks: false)) return null;
+                if ((!request.Place.IsReopened || site.IsSmall()) && (unlocked = TryRecover(request, site, taker, time, Beat)) is null or { Fault: CaptureFault.Changed })
+                    return unlocked;
+            }
             try
             {
                 // A power cut can leave a log without frames, which a reader takes for one that is being reset.
@@ -63,8 +74,8 @@ public static class CaptureProgram
                     throw new SnapshotException(SnapshotFault.Unfinished, "its log is incomplete");
                 // Some applications never release their lock.
                 // If the files cannot be copied without it, waiting may still help.
-                if (taker.IsLocked() && (unlocked = TryRecover(request, site, taker, time, Beat)) is null) return null;
-                if (request.MayHold && Hold(request, site, place, output, order, time, Beat)) return null;
+                if (taker.IsLocked() && (unlocked ??= TryRecover(request, site, taker, time, Beat)) is null) return null;
+                if (TryRead(locks: true)) return null;
                 if (!request.MayCopy) throw NoRoom();
                 taker.Take();
             }
@@ -83,19 +94,36 @@ public static class CaptureProgram
         catch (StateException e) { return new CaptureException(CaptureFault.Failed, e.Message); }
     }
 
-    // False if it has to be copied.
-    private static bool Hold(CaptureRequest request, CaptureSite site, SnapshotPlace place, TextWriter output, EndOrder order, TimeProvider time, Action beat)
+    // False if no state of it can be held.
+    private static bool TryReadHeld(
+        CaptureRequest request, CaptureSite site, SnapshotPlace place, SnapshotTaker taker, bool locks, TextWriter output, EndOrder order, Action beat)
     {
-        using var holder = new SnapshotHolder(place, site.OpenBeside, CaptureSite.IsAttached, beat);
-        if (!holder.TryHold()) return false;
+        using (var holder = new SnapshotHolder(place, SideFilesOf(site), beat))
+        {
+            if (!holder.TryHold(locks)) return false;
+            try
+            {
+                if (request.MayHold) Serve(request, site, holder, taker, output, order);
+                else taker.Copy(holder);
+            }
+            catch (IOException) when (holder.IsOverwritten) { throw Closed(); }
+            if (holder.IsOverwritten) throw Closed();
+        }
+        if (!request.MayHold) taker.CheckCopy();
+        return true;
+
+        static CaptureException Closed() => new(CaptureFault.Changed, "its application closed it while it was read");
+    }
+
+    private static void Serve(
+        CaptureRequest request, CaptureSite site, SnapshotHolder holder, SnapshotTaker taker, TextWriter output, EndOrder order)
+    {
         var read = site.WritePages(holder.PageSize, holder.PageCount, holder.Logged, (number, page) => holder.ReadLogged(number, page));
-        void Check() => new SnapshotTaker(place, time, beat).CheckComposed(holder.PageSize * holder.PageCount, read);
         Write(output, CaptureAnswer.Held);
-        if (!request.IsCheckedLater) Check();
+        if (!request.IsCheckedLater) taker.CheckComposed(holder.Size, read);
         var longest = request.LongestHold + Grace;
         if (!order.Wait(longest)) throw new CaptureException(CaptureFault.Busy, $"it was not read within {longest.TotalMinutes:0} minutes");
-        if (request.IsCheckedLater && order.MustCheck) Check();
-        return true;
+        if (request.IsCheckedLater && order.MustCheck) taker.CheckComposed(holder.Size, read);
     }
 
     // Takes the snapshot from a copy of all files of the database. Returns why they cannot be copied, or null.

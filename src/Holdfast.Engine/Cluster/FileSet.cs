@@ -137,6 +137,9 @@ public sealed record ReceiverReport
     /// <summary>Id of the set that is being copied, or could not be; null for none.</summary>
     public string? Copying { get; init; }
 
+    /// <summary>Each job's <see cref="SetDelivery.Examination"/> that it has carried out; null from a version that does not.</summary>
+    public string? Examined { get; init; }
+
     /// <summary>Why it does not have the newest set; null when nothing is wrong.</summary>
     public string? Problem { get; init; }
 }
@@ -200,6 +203,9 @@ public sealed record SetDelivery
 
     /// <summary>The request to make a new set; null for none.</summary>
     public ExportRequest? Export { get; init; }
+
+    /// <summary>Changes when stores are to examine their set at once.</summary>
+    public string Examination { get; init => field = value ?? ""; } = "";
 
     /// <summary>Whether a store is to receive the set.</summary>
     /// <param name="receiver">The store.</param>

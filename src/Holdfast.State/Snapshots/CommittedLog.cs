@@ -55,6 +55,21 @@ internal readonly record struct CommittedLog(uint Frames, uint Pages, uint Check
         throw new SnapshotException(SnapshotFault.Busy, "its log changes constantly");
     }
 
+    /// <summary>Reads the salt in the shared memory, and the last frame that a checkpoint has begun to write.</summary>
+    /// <returns>Null if the shared memory was cleared.</returns>
+    public static (ulong Salt, uint Frame)? TryReadProgress(SafeFileHandle shared)
+    {
+        const int size = 132,
+            saltAt = 32,
+            doneAt = 96,
+            begunAt = 128;
+        Span<byte> index = stackalloc byte[size];
+        if (RandomAccess.Read(shared, index, 0) < size)
+            return null;
+        var frame = Math.Max(MemoryMarshal.Read<uint>(index[doneAt..]), MemoryMarshal.Read<uint>(index[begunAt..]));
+        return (MemoryMarshal.Read<ulong>(index[saltAt..]), frame);
+    }
+
     /// <summary>Reads the log as SQLite's recovery does: up to the last commit before an invalid frame.</summary>
     public static CommittedLog Scan(SafeFileHandle log, int pageSize, Action beat)
     {

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Holdfast.State.Sqlite;
@@ -20,16 +19,13 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
     private const int Unheld = 3;
     private const long SmallBytes = 32L << 20;
     private const int CounterAt = 24;
-    private const int SchemaAt = 40;
-    private const int ValidAt = 92;
-    private const int VersionAt = 96;
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BetweenBeats = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether a damaged database is taken too.</summary>
     public bool IsUnchecked { get; init; }
 
-    /// <summary>Takes it.</summary>
+    /// <summary>Takes it of a database with a journal.</summary>
     /// <exception cref="SnapshotException">It could not be taken.</exception>
     public void Take()
     {
@@ -38,10 +34,32 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         using (var database = OpenSource(place))
         {
             Begin(database);
-            if (database.Column("PRAGMA journal_mode") is ["wal"]) TakeBesideLog(database);
-            else TakeBesideJournal(database);
+            if (database.Column("PRAGMA journal_mode") is ["wal"])
+                throw new SnapshotException(SnapshotFault.Busy, "it has changed to WAL mode");
+            TakeBesideJournal(database);
         }
         Check();
+    }
+
+    /// <summary>Copies a state that is held. <see cref="CheckCopy"/> checks it.</summary>
+    /// <exception cref="SnapshotException">It could not be copied.</exception>
+    public void Copy(SnapshotHolder held)
+    {
+        const int noSpace = 28, overQuota = 122;
+        var buffer = new byte[StepBytes];
+        try
+        {
+            using var copy = File.OpenHandle(Target, FileMode.Create, FileAccess.Write);
+            for (long offset = 0, read; (read = held.Read(buffer, offset)) > 0; offset += read)
+            {
+                RandomAccess.Write(copy, buffer.AsSpan(0, (int)read), offset);
+                beat();
+            }
+        }
+        catch (IOException e) when (e is not SnapshotException)
+        {
+            throw new SnapshotException(e.HResult is noSpace or overQuota ? SnapshotFault.Full : SnapshotFault.Failed, e.Message);
+        }
     }
 
     /// <summary>Whether another program keeps readers out for longer than most commits take.</summary>
@@ -77,9 +95,9 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         Check();
     }
 
-    /// <summary>Checks a snapshot that another machine took.</summary>
+    /// <summary>Checks a snapshot that was copied here, or that another machine took.</summary>
     /// <exception cref="SnapshotException">It is damaged.</exception>
-    public void CheckReceived()
+    public void CheckCopy()
     {
         HeldVfs.Use();
         Check();
@@ -103,22 +121,6 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
     }
 
     private string Target => string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{place.Target}/{place.TargetName}");
-
-    // Whoever writes to a log waits for no reader, and the state that was begun with stays.
-    private void TakeBesideLog(SnapshotConnection database)
-    {
-        Copy(database, TimeSpan.MaxValue);
-        // The copying notes things of its own in the first page, which would make each copy another one.
-        var (there, header) = (Header(), new byte[HeaderSize]);
-        using var copy = OpenCopy();
-        RandomAccess.Read(copy, header, 0);
-        // By these two being the same, readers trust the size that stands between them.
-        there.AsSpan(CounterAt, 4).CopyTo(header.AsSpan(CounterAt));
-        there.AsSpan(CounterAt, 4).CopyTo(header.AsSpan(ValidAt));
-        there.AsSpan(VersionAt, 4).CopyTo(header.AsSpan(VersionAt));
-        BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(SchemaAt), (int)database.Scalar("PRAGMA schema_version"));
-        RandomAccess.Write(copy, header, 0);
-    }
 
     // Who writes beside a journal waits for readers. So a large database is first copied in steps between which others may write; when
     // they do, it begins anew. The last try keeps them waiting, for a while.
@@ -193,13 +195,13 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
 
     /// <summary>Opens the database for reading.</summary>
     /// <exception cref="SnapshotException">It cannot be opened.</exception>
-    internal static SnapshotConnection OpenSource(SnapshotPlace place)
+    internal static SnapshotConnection OpenSource(SnapshotPlace place, bool locks = true)
     {
         HeldVfs.Use();
         var name = new StringBuilder();
         foreach (var b in place.Name.Span) name.Append(CultureInfo.InvariantCulture, $"%{b:x2}");
         var path = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{place.Directory}/");
-        return SnapshotConnection.Open($"file:{path}{name}?readonly_shm=1");
+        return SnapshotConnection.Open($"file:{path}{name}?readonly_shm=1&{UnlockedFile.Parameter}={(locks ? 0 : 1)}");
     }
 
     private SafeFileHandle Own => new(place.File, ownsHandle: false);

@@ -58,7 +58,9 @@ internal static unsafe class HeldVfs
     private static int Open(nint table, byte* name, nint file, int flags, int* opened)
     {
         var code = _open(table, name, file, name is null || IsOurs(name) ? flags : (flags & ~Changing) | ReadOnly, opened);
-        if (code == 0) ComposedFile.Redirect(name, file);
+        if (code != 0) return code;
+        ComposedFile.Redirect(name, file);
+        UnlockedFile.Redirect(name, file, flags);
         return code;
     }
 

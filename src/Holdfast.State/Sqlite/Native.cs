@@ -85,6 +85,9 @@ internal static unsafe partial class Native
     public static partial nint sqlite3_vfs_find(byte* name);
 
     [LibraryImport(Name)]
+    public static partial int sqlite3_uri_boolean(byte* name, byte* parameter, int otherwise);
+
+    [LibraryImport(Name)]
     public static partial int sqlite3_vfs_register(nint table, int asDefault);
 
     [LibraryImport(Name)]

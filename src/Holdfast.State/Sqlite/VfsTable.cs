@@ -61,7 +61,7 @@ internal unsafe struct FileMethods
     public nint Truncate;
     public nint Sync;
     public delegate* unmanaged[Cdecl]<nint, long*, int> Size;
-    public nint Lock;
+    public delegate* unmanaged[Cdecl]<nint, int, int> Lock;
     public nint Unlock;
     public nint CheckReservedLock;
     public nint FileControl;

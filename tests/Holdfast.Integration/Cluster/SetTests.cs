@@ -40,6 +40,11 @@ public sealed class SetTests : IDisposable
         Assert.Null(await mixed);
         Assert.All(trainers[..2], trainer => Assert.Equal("second", File.ReadAllText(trainer.At("sets", "current", "0"))));
 
+        await File.WriteAllTextAsync(trainers[1].At("sets", "current", "0"), "", TestContext.Current.CancellationToken);
+        run = await hub.RunAsync("run", "sets", "--once");
+        Assert.True(run.Code == 0, run.Output + run.Error);
+        Assert.Equal("second", await File.ReadAllTextAsync(trainers[1].At("sets", "current", "0"), TestContext.Current.CancellationToken));
+
         foreach (var number in Enumerable.Range(2, 6)) File.Delete(hub.At("training", $"{number}"));
         run = await hub.RunAsync("run", "sets", "--once");
         Assert.True(run.Code == 3, run.Output + run.Error);

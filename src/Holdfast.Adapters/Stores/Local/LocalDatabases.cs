@@ -15,8 +15,8 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
 {
     private const int BufferSize = 256 << 10;
 
-    // Databases that changed while their files were read. Between two transactions, a program that uses one with a journal leaves no trace of that.
-    private readonly ConcurrentDictionary<TreePath, bool> _changing = new();
+    // Databases that changed while their files were read, with their inodes. Between two transactions, a program may leave no trace.
+    private readonly ConcurrentDictionary<TreePath, ulong> _changing = new();
 
     /// <summary>Combines the files of a database.</summary>
     public DatabasePairing Pairing { get; } = new(tree);
@@ -30,10 +30,11 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
         CapturedDatabase? captured = null;
         try
         {
-            var isUnused = IsQuiet(reader) && (HasLogFormat(reader) || !_changing.ContainsKey(expected.Path));
+            var isLargeLogged = reader.Entry.Size > DatabaseFiles.SmallBytes && HasLogFormat(reader);
+            var isUnused = IsQuiet(reader) && (isLargeLogged || !IsChanging(reader.Entry));
             if (isUnused)
                 return new UnusedDatabaseReader(
-                    reader, () => IsQuiet(reader), () => _changing[expected.Path] = true, token => AskSqliteAsync(reader, token));
+                    reader, () => IsQuiet(reader), () => _changing[expected.Path] = reader.Entry.Inode, token => AskSqliteAsync(reader, token));
             var seen = Pairing.Pair(reader.Entry);
             captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, expected.IsUncheckedDatabase, cancellation);
             if (captured is null) return reader;
@@ -80,6 +81,8 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
         async Task<bool> IsUnchangedAsync() => IsQuiet(reader) && (await reader.StatAsync(cancellation)).Mtime == file.Mtime;
     }
 
+    private bool IsChanging(Entry file) => _changing.TryGetValue(file.Path, out var inode) && inode == file.Inode;
+
     private DatabasePlace PlaceOf(Entry file, long size)
     {
         if (tree.Root.Frozen?.Locate(file.Path) is not var (snapshot, inside))
@@ -110,7 +113,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     private async ValueTask<CapturedDatabase?> TryCaptureAsync(Entry entry, bool hasLog, bool isUnchecked, CancellationToken cancellation)
     {
         var most = entry.Size + (Pairing.Beside(entry.Path, DatabaseFiles.Log)?.Size ?? 0);
-        try { return await capture.CaptureAsync(PlaceOf(entry, most) with { IsUnchecked = isUnchecked }, cancellation); }
+        try { return await capture.CaptureAsync(PlaceOf(entry, most) with { IsUnchecked = isUnchecked, IsReopened = IsChanging(entry) }, cancellation); }
         catch (CaptureException failure) when (failure.Fault == CaptureFault.NotADatabase && !hasLog) { return null; }
         catch (CaptureException failure) { throw CaptureErrors.Translate(failure, tree.Name, entry.Path); }
     }

@@ -66,6 +66,7 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
         Store = store.Name,
         Share = store.Receive!,
         IsLocal = store.IsLocal,
+        Examined = "",
         Labels = [.. store.Labels.Concat(store.IsLocal ? services.Labels : []).Distinct(StringComparer.Ordinal)],
     };
 
@@ -101,7 +102,10 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
             tried = delivery?.Set?.Id;
             try
             {
-                if (_examined == 0 || services.Copier.DamageIn(store).IsFound || services.Time.GetElapsedTime(_examined) >= _untilExamined) await ExamineAsync(cancellation);
+                var asked = string.Concat(services.Deliveries().Where(one => one.IsFor(_report, services.Role)).Select(one => one.Examination));
+                var isAsked = asked != _report.Examined;
+                if (_examined == 0 || isAsked || services.Copier.DamageIn(store).IsFound || services.Time.GetElapsedTime(_examined) >= _untilExamined) await ExamineAsync(cancellation);
+                if (isAsked) Tell(_report with { Examined = asked });
                 var isMissing = tried is not null && tried != _report.Set?.Id;
                 if (isMissing && !(delivery!.IsQueued && services.IsAnswered())) await ReceiveAsync(delivery, cancellation);
                 else if (!isMissing && _report.Problem is not null) Tell(_report with { Copying = null, Problem = null });

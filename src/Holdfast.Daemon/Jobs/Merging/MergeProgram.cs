@@ -4,6 +4,7 @@ using System.Text;
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
 using Holdfast.State.Merging;
+using Holdfast.State.Snapshots;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Jobs.Merging;
@@ -17,6 +18,9 @@ public static class MergeProgram
     private const string Confined = "confined";
     private const int MaxRejected = 10_000;
     private const int MaxTries = 20;
+
+    // A database in WAL mode is read as it is, then held, then copied.
+    private const int UnlockedTries = 3;
 
     // A file system does not tell two changes apart that are closer together.
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
@@ -191,10 +195,9 @@ public static class MergeProgram
         {
             try
             {
-                // After an application came to it in the middle, it is read with locks.
                 return request.Fetched is { IsEarlier: true } version
                     ? work(MergeSource.Compose(file.Path, version.Size, site.ReadServed))
-                    : ReadOnce(site, file, isInUse: tries > 1, time, work);
+                    : ReadOnce(site, file, tries, time, work);
             }
             catch (MergeException failure) when (tries < MaxTries && failure.IsInUseNow) { }
             catch (CaptureException failure) when (tries < MaxTries && failure.Fault == CaptureFault.Busy) { }
@@ -203,8 +206,9 @@ public static class MergeProgram
         }
     }
 
-    private static MergeResult ReadOnce(MergeSite site, MergeFile file, bool isInUse, TimeProvider time, Func<MergeSource, MergeResult> work)
+    private static MergeResult ReadOnce(MergeSite site, MergeFile file, int tries, TimeProvider time, Func<MergeSource, MergeResult> work)
     {
+        var isInUse = tries > 1;
         using var held = site.Hold(file);
         var stamp = held.Stamp(out var newest);
         var age = time.GetUtcNow() - DateTimeOffset.UnixEpoch - TimeSpan.FromMicroseconds(newest / 1000.0);
@@ -217,12 +221,19 @@ public static class MergeProgram
             // If that fails, the next try waits for the lock.
             IsCopiedIfLocked = !isInUse,
         };
+        // With a lock, an application that closes the database skips its checkpoint. So that way comes last.
+        var isLogged = !isUnused && tries <= UnlockedTries && held.HasLogFormat();
+        using var holder = new SnapshotHolder(new SnapshotPlace(held.Directory, held.Name, held.File, -1, ""), CaptureProgram.SideFilesOf(held), () => { });
+        if (isLogged && tries < UnlockedTries && holder.TryHold(locks: false))
+            source = source with { Uri = MergeSource.Compose(file.Path, holder.Size, holder.Read).Uri, IsUnused = () => !holder.IsOverwritten };
+        else if (isLogged && held.IsSmall()) return Recover(site, held, source, time, work);
         try
         {
             var result = work(source);
             // What seems wrong with a database that changed meanwhile says nothing about it.
             return result.Problem is null || source.IsUnused?.Invoke() != false ? result : throw new MergeException(result.Problem) { IsInUseNow = true };
         }
+        catch (MergeException failure) when (!failure.IsInUseNow && holder.IsOverwritten) { throw new MergeException(failure.Message) { IsInUseNow = true }; }
         catch (MergeException failure) when (failure.NeedsRecovery) { return Recover(site, held, source, time, work); }
     }
 

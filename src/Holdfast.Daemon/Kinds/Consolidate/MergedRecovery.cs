@@ -261,17 +261,18 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     {
         if (await to.StatAsync(Fetched, cancellation) is { } left)
             await to.DeleteAsync(left, cancellation);
-        // The process that merges runs as the owner of the directory.
+        // The process that merges runs as the owner of the directory. Root can write to the files of others.
         var top = (await to.StatAsync(TreePath.Root, cancellation))!;
+        var owner = top.Uid == 0 || top.Uid == state.Uid ? state : top;
         var wanted = new Entry
         {
             Path = Fetched,
             Kind = EntryKind.File,
             Size = state.Size,
             Mtime = state.Mtime,
-            Mode = state.Mode & Modes.O666,
-            Uid = top.Uid,
-            Gid = top.Gid,
+            Mode = state.Mode & Modes.O777,
+            Uid = owner.Uid,
+            Gid = owner.Gid,
         };
         try
         {

@@ -65,14 +65,15 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         if (identity.Role != NodeRole.Coordinator) return run with { State = RunState.Failed, Message = $"{identity.Name} is no coordinator; move the job to the configuration of one" };
         var registry = await open(cancellation);
         var (started, began) = (time.GetTimestamp(), time.GetTimestamp());
+        var examination = run.Trigger == RunTrigger.Command ? FormattableString.Invariant($"{run.Id}-{time.GetUtcNow().UtcTicks};") : null;
         var isApproved = run.ApprovedDigest is not null;
         while (true)
         {
             var known = await registry.SetsAsync(cancellation);
             var delivery = SetRules.DeliveryOf(known, job.Name, job.From!);
             var options = job.OptionsOf<DistributeOptions>();
-            var isNews = !options.IsTold(job, delivery) || delivery.Relay != identity.Id;
-            delivery = options.Tell(job, delivery) with { Relay = identity.Id };
+            var isNews = !options.IsTold(job, delivery) || delivery.Relay != identity.Id || (examination is not null && examination != delivery.Examination);
+            delivery = options.Tell(job, delivery) with { Relay = identity.Id, Examination = examination ?? delivery.Examination };
             var (question, guard) = ((string?)null, RunReasons.None);
             if (await ProposeAsync(known, delivery, options.DemandsOf(job), cancellation) is var (newer, compared))
             {
@@ -221,12 +222,12 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var lacking = new List<LackingStore>();
         if (delivery.Set is not { } set) return lacking;
         var (before, behind) = (_behind.GetValueOrDefault(delivery.Job) ?? [], new Dictionary<KeptSet, long>());
-        foreach (var receiver in SetRules.ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id))
+        foreach (var receiver in SetRules.ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id || IsUnexamined(one)))
         {
             var isAway = receiver.Silence >= Patience.Present;
             // What was wrong with an earlier set says nothing of this one.
             var problem = receiver.Report.Copying is { } tried && tried != set.Id ? null : receiver.Report.Problem;
-            var reason = isAway ? $"the node has not reported for {HumanFormat.Time(receiver.Silence)}" : problem ?? (receiver.Report.Copying == set.Id ? "it is being copied" : "it has not begun to copy it");
+            var reason = isAway ? $"the node has not reported for {HumanFormat.Time(receiver.Silence)}" : problem ?? (receiver.Report.Set?.Id == set.Id ? "its files are being examined" : receiver.Report.Copying == set.Id ? "it is being copied" : "it has not begun to copy it");
             var kept = new KeptSet(receiver.Node.Id, receiver.Report.Store, receiver.Report.Set?.Id);
             var waited = time.GetElapsedTime(behind[kept] = before.GetValueOrDefault(kept, time.GetTimestamp()));
             if (waited > patience) reason += $"; no new set has arrived for {HumanFormat.Time(waited)}";
@@ -234,6 +235,8 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         }
         _behind[delivery.Job] = behind;
         return lacking;
+
+        bool IsUnexamined(KnownReceiver one) => one.Silence < Patience.Present && one.Report.Examined?.Contains(delivery.Examination, StringComparison.Ordinal) == false;
     }
 
     /// <summary>What a new set changes, for people who are to approve it. The first line names the set: what is approved is this one.</summary>
