@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Holdfast.Adapters.Captures;
+using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Engine.Model;
 using Holdfast.Integration.Cli;
 using Holdfast.Integration.Hostile;
@@ -81,6 +83,49 @@ public sealed class RotatedDatabaseTests : IDisposable
 
         Assert.False(File.Exists($"{_path}-wal"));
         Assert.Equal("3", await CountAsync(captured));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task On_a_server_closing_completes_the_file_too(bool isReopened)
+    {
+        using var application = await OpenAsync("INSERT INTO games VALUES (zeroblob(20000000));");
+        var sender = new DatabaseSender(
+            command => ProcessTransport.Start("/bin/sh", ["-c", command], "", TimeProvider.System),
+            DatabaseLimits.Default,
+            TimeProvider.System
+        );
+        var (begun, copy) = (
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
+            $"{_path}.copy"
+        );
+        using var closed = new ManualResetEventSlim();
+        await using var file = File.Create(copy, bufferSize: 1);
+        void Write(ReadOnlyMemory<byte> piece)
+        {
+            begun.TrySetResult();
+            closed.Wait(Cancellation);
+            file.Write(piece.Span);
+        }
+        var sending = Task.Run(
+            () => sender.SendAsync(Encoding.UTF8.GetBytes(_path), Write, Cancellation, isReopened),
+            Cancellation
+        );
+        await await Task.WhenAny(begun.Task, sending);
+
+        await CloseAsync(application, Insert);
+        closed.Set();
+
+        Assert.False(File.Exists($"{_path}-wal"));
+        if (isReopened)
+        {
+            Assert.True(await sending);
+            await file.DisposeAsync();
+            Assert.Equal("1", Sql(copy, "SELECT count(*) FROM games"));
+        }
+        else
+            Assert.Equal(CaptureFault.Changed, (await Assert.ThrowsAsync<CaptureException>(() => sending)).Fault);
     }
 
     private static string Sql(string path, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", path, sql).Trim();

@@ -62,14 +62,14 @@ internal sealed class DatabaseProgram(SftpTransport server, TimeProvider time) :
 
     /// <summary>Receives a copy of a database.</summary>
     /// <exception cref="CaptureException">The database could not be copied.</exception>
-    public Task CopyAsync(byte[] path, DatabaseLimits limits, Action<ReadOnlyMemory<byte>> write, CancellationToken cancellation)
+    public Task CopyAsync(byte[] path, DatabaseLimits limits, bool isReopened, Action<ReadOnlyMemory<byte>> write, CancellationToken cancellation)
     {
         _isFinished = false;
         return ExplainAsync(AskAsync());
 
         async Task AskAsync()
         {
-            await SendAsync(_hasPython ? ForPython(path, limits) : ForShell(path, limits), cancellation);
+            await SendAsync(_hasPython ? ForPython(path, limits, isReopened) : ForShell(path, limits), cancellation);
             await ReceiveAsync(write, cancellation);
         }
     }
@@ -115,8 +115,8 @@ internal sealed class DatabaseProgram(SftpTransport server, TimeProvider time) :
         }
     }
 
-    private static string ForPython(byte[] path, DatabaseLimits limits) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Convert.ToHexString(path)} {limits.Longest.TotalSeconds:0.###} {limits.Patience.TotalSeconds:0.###} {limits.Growth}\n");
+    private static string ForPython(byte[] path, DatabaseLimits limits, bool isReopened) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Convert.ToHexString(path)} {limits.Longest.TotalSeconds:0.###} {limits.Patience.TotalSeconds:0.###} {limits.Growth} {(isReopened ? 1 : 0)}\n");
 
     /// <summary>The script for a shell. The additional character after the name preserves line breaks at its end.</summary>
     private static string ForShell(byte[] path, DatabaseLimits limits)

@@ -29,15 +29,16 @@ internal sealed class DatabaseSender(Func<string, SftpTransport>? run, DatabaseL
     /// <param name="path">Its path on the server.</param>
     /// <param name="write">Receives each piece.</param>
     /// <param name="cancellation">Cancels the call.</param>
+    /// <param name="isReopened">Whether its application opened or closed it during the last try.</param>
     /// <returns>False if the server cannot do it, see <see cref="Problem"/>.</returns>
     /// <exception cref="CaptureException">The database could not be copied.</exception>
-    public async Task<bool> SendAsync(byte[] path, Action<ReadOnlyMemory<byte>> write, CancellationToken cancellation)
+    public async Task<bool> SendAsync(byte[] path, Action<ReadOnlyMemory<byte>> write, CancellationToken cancellation, bool isReopened = false)
     {
         if (_problem is not null) return false;
         var program = await account.TakeAsync(token => DatabaseProgram.StartAsync(run!, time, token), cancellation);
         try
         {
-            if (program.Problem is null) await program.CopyAsync(path, limits, write, cancellation);
+            if (program.Problem is null) await program.CopyAsync(path, limits, isReopened, write, cancellation);
             else _problem = program.Problem;
             return program.Problem is null;
         }

@@ -74,10 +74,7 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
             if (!seen.IsSizeUnknown) BlankDatabase.CheckSize(store, reader.Entry, begun.First.Span);
             if (sender.Problem is null)
             {
-                try
-                {
-                    captured = await capture.ReceiveAsync(reader.Entry.Size, async (write, token) => await sender.SendAsync(places.Of(path), write, token), cancellation);
-                }
+                try { captured = await ReceiveAsync(reader.Entry, isReopened: false, cancellation); }
                 catch (CaptureException failure) when (failure.Fault == CaptureFault.NotADatabase && !seen.IsSizeUnknown) { return begun; }
                 catch (CaptureException failure) { throw CaptureErrors.Translate(failure, store, path); }
             }
@@ -108,6 +105,12 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
     public async ValueTask CheckAsync(Entry file, Func<int, ValueTask<byte[]>> readCopy, CancellationToken cancellation)
     {
         if (BlankDatabase.MayBe(file)) await BlankDatabase.CheckAsync(store, file, file.Size == 0 ? [] : await HeaderAsync(file.Path, cancellation, BlankDatabase.StartSize), readCopy);
+    }
+
+    private async ValueTask<CapturedDatabase?> ReceiveAsync(Entry file, bool isReopened, CancellationToken cancellation)
+    {
+        try { return await capture.ReceiveAsync(file.Size, (write, token) => sender.SendAsync(places.Of(file.Path), write, token, isReopened), cancellation); }
+        catch (CaptureException failure) when (failure.Fault == CaptureFault.Changed && !isReopened) { return await ReceiveAsync(file, isReopened: true, cancellation); }
     }
 
     private async Task<Entry> SeeAsync(Entry entry, CancellationToken cancellation) =>

@@ -2,15 +2,18 @@
 # nothing there but a temporary file without a name. A database is opened read-only, and its log is never checkpointed.
 #
 # Input: for each database a line with the path in hexadecimal digits, the seconds this may take, the seconds it may wait for whoever
-# reads, and the bytes by which the log may grow. Output: records of one letter, a length of 8 bytes and data:
+# reads, the bytes by which the log may grow, and 1 if the database was opened or closed during the last try. Output: records of one letter, a length of 8 bytes and data:
 #   M  bytes of the copy    .  it goes on    E  a fault and its cause    D  all was sent    R  ready for the next line, also after an empty one
 import errno, fcntl, os, pwd, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
 
 BLOCK, SMALL, HELD, BRIEFLY = 1 << 20, 32 << 20, 10, 0.25
+QUICKLY_COPIED = 256 << 20
 JOURNAL_MAGIC = bytes.fromhex("d9d505f920a163d7")
+CLOSED = "its application closed it while it was copied"
 PAGE_SIZES = [512 << shift for shift in range(8)]
 moved = [0.0]
 aside = []
+checks = []
 
 
 def say(kind, data=b""):
@@ -102,6 +105,8 @@ def begin(source):
 def send(file, at, end):
     while at < end:
         block = os.pread(file, min(BLOCK, end - at), at)
+        for check in checks:
+            check()
         if not block:
             fail("Busy", "it was truncated while it was copied")
         say(b"M", block)
@@ -183,18 +188,24 @@ def scan_log(log):
 # As long as a reader's transaction lasts, the committed frames stay, and the database gets no others.
 def send_beside_log(file):
     before = seen()
+    length = sum(found[1] for found in before if found)
+    if is_reopened and length <= QUICKLY_COPIED and find_room(length) and not try_mended(file, False):
+        return
+    before = seen()
     if not (before[1] and before[3]):
         if before[1] or size(path + b"-journal"):
             return send_mended(file)
         send_all(file)
         if seen() != before:
-            fail("Busy", "it was opened by another process while it was copied")
+            fail("Busy" if is_reopened else "Changed", "it was opened by another process while it was copied")
         return
     # As root, SQLite would give both files to the owner of the database, and lock their own user out.
     if os.geteuid() == 0 and len({os.lstat(path + end)[4:6] for end in (b"", b"-wal", b"-shm")}) > 1:
         return send_mended(file)
-    shared = os.open(path + b"-shm", os.O_RDONLY | os.O_NOFOLLOW)
+    shared = open_beside(b"-shm")
     was_attached = is_locked(shared, 128, 1)
+    if was_attached and not is_reopened:
+        return send_unlocked(file, shared)
     # A power cut can leave a log without frames, which a reader takes for one that is being reset.
     if not was_attached and before[1][1] == 32:
         return send_mended(file)
@@ -204,12 +215,52 @@ def send_beside_log(file):
         return send_mended(file)
     if look(path)[0] != os.fstat(file).st_ino:
         fail("Changed", "it was replaced by another file")
-    log = os.open(path + b"-wal", os.O_RDONLY | os.O_NOFOLLOW)
+    log = open_beside(b"-wal")
     # The shared memory is never flushed: what a power cut leaves of it says nothing about the log.
     # The first process to open it clears it, which is complete by now if that process came before the transaction.
     index = was_attached and is_locked(shared, 128, 1) and read_index(shared)
     send_both(file, log, *(index or scan_log(log)))
     source.execute("COMMIT")
+
+
+def open_beside(end):
+    try:
+        return os.open(path + end, os.O_RDONLY | os.O_NOFOLLOW)
+    except FileNotFoundError:
+        fail("Busy" if is_reopened else "Changed", CLOSED)
+
+
+# SQLite would lock the file, and an application that closes the database then leaves its last commits in the log.
+# The first two locks of readers in the shared memory suffice: one stops checkpoints, the other a reset of the log.
+# The checkpoint of the last connection ignores them.
+def send_unlocked(file, shared):
+    def state():
+        progress = os.pread(shared, 4, 96), os.pread(shared, 4, 128)
+        return progress, os.fstat(file).st_mtime_ns, os.fstat(shared).st_nlink, os.fstat(log).st_nlink
+
+    def check():
+        if state() != before or not all(before[2:]):
+            fail("Changed", CLOSED)
+
+    log, start = open_beside(b"-wal"), time.monotonic()
+    while not (try_lock(shared, 128, 1) and try_lock(shared, 123, 2)):
+        if time.monotonic() - start > HELD:
+            fail("Busy", "somebody has it locked")
+        time.sleep(0.002)
+    before = state()
+    index = is_locked(shared, 128, 1) and read_index(shared)
+    if not index or (look(path) or [0])[0] != os.fstat(file).st_ino:
+        fail("Changed", CLOSED)
+    checks.append(check)
+    send_both(file, log, *index)
+
+
+def try_lock(file, start, length):
+    try:
+        fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB, length, start)
+    except (BlockingIOError, PermissionError):
+        return False
+    return True
 
 
 # Each page as the last frame has it, or the database.
@@ -344,7 +395,7 @@ def send_mended(file):
 
 # Its application died during a change, or keeps its lock. The last change is undone or completed in a copy of the files.
 def try_mended(file, was_locked):
-    aside.append(tempfile.mkdtemp(dir=find_room(sum(found[1] for found in seen()[:3] if found))))
+    aside.append(tempfile.mkdtemp(dir=need_room(sum(found[1] for found in seen()[:3] if found))))
     name = os.path.join(os.fsencode(aside[0]), b"copy")
     problem = set_aside(file, was_locked, name)
     if problem:
@@ -369,7 +420,11 @@ def find_room(length):
             continue
         if room and room.f_bavail * room.f_frsize > length + (64 << 20) and os.access(place, os.W_OK):
             return place
-    fail("Full", "copying it needs %d bytes in /var/tmp on the server" % length)
+    return None
+
+
+def need_room(length):
+    return find_room(length) or fail("Full", "copying it needs %d bytes in /var/tmp on the server" % length)
 
 
 class Enough(Exception):
@@ -393,7 +448,7 @@ def make_copy(source, file, held):
         if not held:
             time.sleep(0.001)
 
-    number, name = tempfile.mkstemp(dir=find_room(os.fstat(file).st_size))
+    number, name = tempfile.mkstemp(dir=need_room(os.fstat(file).st_size))
     try:
         copy = sqlite3.connect(name, isolation_level=None)
     finally:
@@ -478,6 +533,7 @@ for line in sys.stdin.buffer:
     if asked:
         path = bytes.fromhex(asked[0].decode("ascii"))
         longest, patience, growth = float(asked[1]), float(asked[2]), int(asked[3])
+        is_reopened = asked[4] == b"1"
         began = moved[0] = time.monotonic()
         child = os.fork()
         if child == 0:
