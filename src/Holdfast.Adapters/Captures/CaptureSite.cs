@@ -132,12 +132,13 @@ public sealed class CaptureSite : IDisposable
     /// </summary>
     /// <param name="time">The clock.</param>
     /// <param name="beat">Called now and then while it goes on.</param>
+    /// <param name="canLock">Whether it can be read with a lock if this fails. It is then given up sooner.</param>
     /// <exception cref="CaptureException">No copy is known to be consistent, or something could not be copied.</exception>
-    public void SetAside(TimeProvider time, Action beat)
+    public void SetAside(TimeProvider time, Action beat, bool canLock = false)
     {
         ArgumentNullException.ThrowIfNull(time);
         var copy = new UnlockedCopy(Calls, this, beat);
-        try { copy.Make(time); }
+        try { copy.Make(time, TimeSpan.FromSeconds(canLock ? 1 : 5)); }
         catch (IOException failure)
         {
             copy.Remove();
@@ -147,7 +148,7 @@ public sealed class CaptureSite : IDisposable
     }
 
     /// <summary>Throws if the name is that of another file by now, to which the log and journal then belong.</summary>
-    internal void CheckNotReplaced()
+    public void CheckNotReplaced()
     {
         _ = EntryStat.Of(Calls, File, TreePath.Root, out var held);
         if (Look() is not [var named, ..] || named.Inode != held.Inode)

@@ -16,7 +16,6 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
     private const int BlockSize = 1 << 20;
     private const int BytesBetweenBeats = 64 << 20;
     private const int MinPasses = 4;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly byte[][] Suffixes =
     [
         [],
@@ -31,10 +30,10 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
     /// <summary>Makes the copy, under <see cref="CaptureSite.AsideName"/>.</summary>
     /// <exception cref="CaptureException">No copy is known to be consistent.</exception>
     /// <exception cref="SystemCallException">A file cannot be read or written.</exception>
-    public void Make(TimeProvider time)
+    public void Make(TimeProvider time, TimeSpan patience)
     {
         var began = time.GetTimestamp();
-        for (var pass = 0; pass < MinPasses || time.GetElapsedTime(began) < Timeout; pass++)
+        for (var pass = 0; pass < MinPasses || time.GetElapsedTime(began) < patience; pass++)
         {
             var (stamp, header) = (site.Stamp(out _), ReadLogHeader());
             var isRecoverable = IsRecoverable();

@@ -59,14 +59,14 @@ public static class CaptureProgram
             });
             var taker = new SnapshotTaker(place, time, Beat) { IsUnchecked = request.Place.IsUnchecked };
             bool TryRead(bool locks) => TryReadHeld(request, site, place, taker, locks, output, order, Beat);
-            CaptureException? unlocked = null;
             // With a lock, an application that closes the database skips its checkpoint. So that way comes last.
             if (site.HasLogFormat())
             {
                 if (!request.Place.IsReopened && TryRead(locks: false)) return null;
-                if ((!request.Place.IsReopened || site.IsSmall()) && (unlocked = TryRecover(request, site, taker, time, Beat)) is null or { Fault: CaptureFault.Changed })
-                    return unlocked;
+                if (site.IsSmall() && TryRecover(request, site, taker, time, Beat, canLock: true) is null) return null;
+                site.CheckNotReplaced();
             }
+            CaptureException? unlocked = null;
             try
             {
                 // A power cut can leave a log without frames, which a reader takes for one that is being reset.
@@ -74,7 +74,7 @@ public static class CaptureProgram
                     throw new SnapshotException(SnapshotFault.Unfinished, "its log is incomplete");
                 // Some applications never release their lock.
                 // If the files cannot be copied without it, waiting may still help.
-                if (taker.IsLocked() && (unlocked ??= TryRecover(request, site, taker, time, Beat)) is null) return null;
+                if (taker.IsLocked() && (unlocked = TryRecover(request, site, taker, time, Beat)) is null) return null;
                 if (TryRead(locks: true)) return null;
                 if (!request.MayCopy) throw NoRoom();
                 taker.Take();
@@ -128,10 +128,10 @@ public static class CaptureProgram
 
     // Takes the snapshot from a copy of all files of the database. Returns why they cannot be copied, or null.
     private static CaptureException? TryRecover(
-        CaptureRequest request, CaptureSite site, SnapshotTaker taker, TimeProvider time, Action beat)
+        CaptureRequest request, CaptureSite site, SnapshotTaker taker, TimeProvider time, Action beat, bool canLock = false)
     {
         if (!request.MayCopy) return NoRoom();
-        try { site.SetAside(time, beat); }
+        try { site.SetAside(time, beat, canLock); }
         catch (CaptureException e) { return e; }
         taker.Recover(CaptureSite.AsideName);
         return null;

@@ -252,6 +252,8 @@ internal sealed class FileTransfer(TransferJob job)
             compared?.Rewind();
             return (null, compared);
         }
+        // It changed while it was read, so it is copied.
+        catch (PreconditionFailedException e) when (e.Store == _source.Facts.Name) { return default; }
         finally
         {
             if (compared is null) await reader.DisposeAsync();

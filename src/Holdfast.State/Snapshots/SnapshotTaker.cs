@@ -88,6 +88,7 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         using (var copy = SnapshotConnection.Open($"file:{directory}{name}", mends: true))
         {
             copy.Check(ForeignSchema.Load(copy.Handle));
+            copy.Execute("PRAGMA synchronous = OFF");
             // Closing does this too, but hides a failure.
             copy.Execute("PRAGMA wal_checkpoint");
         }

@@ -189,7 +189,7 @@ def scan_log(log):
 def send_beside_log(file):
     before = seen()
     length = sum(found[1] for found in before if found)
-    if is_reopened and length <= QUICKLY_COPIED and find_room(length) and not try_mended(file, False):
+    if is_reopened and length <= QUICKLY_COPIED and find_room(length) and not try_mended(file, False, 1):
         return
     before = seen()
     if not (before[1] and before[3]):
@@ -366,9 +366,9 @@ def update(file, end, name):
 
 
 # Copies the files without a lock, as a crash of the application at one moment would have left them. Returns why not, or None.
-def set_aside(file, was_locked, name):
+def set_aside(file, was_locked, name, seconds):
     start, passes = time.monotonic(), 0
-    while passes < 4 or time.monotonic() - start < 5:
+    while passes < 4 or time.monotonic() - start < seconds:
         passes, moved[0] = passes + 1, time.monotonic()
         before = seen()[:3]
         header = before[1] and read_beside(b"-wal", 32, 0)
@@ -394,10 +394,10 @@ def send_mended(file):
 
 
 # Its application died during a change, or keeps its lock. The last change is undone or completed in a copy of the files.
-def try_mended(file, was_locked):
+def try_mended(file, was_locked, seconds=5):
     aside.append(tempfile.mkdtemp(dir=need_room(sum(found[1] for found in seen()[:3] if found))))
     name = os.path.join(os.fsencode(aside[0]), b"copy")
-    problem = set_aside(file, was_locked, name)
+    problem = set_aside(file, was_locked, name, seconds)
     if problem:
         shutil.rmtree(aside.pop())
         return problem + "; close its application, or let it use WAL mode"

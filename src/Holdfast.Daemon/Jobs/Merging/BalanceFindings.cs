@@ -82,7 +82,7 @@ internal static class BalanceFindings
                 Severity.Warning,
                 TreePath.Root,
                 $"the application has deleted {HumanFormat.Count(removed)} of {HumanFormat.Of(before.Merged, "merged row")} at once",
-                "if that was not intended, restore an earlier version of the merged database; then acknowledge this"
+                "if that was not intended, restore an earlier version of the merged database, which 'holdfast versions' lists; then acknowledge this"
             );
         if (
             record.Files.Where(one => one.Value is { IsExcluded: true, Rejected: >= Many }).ToList()
