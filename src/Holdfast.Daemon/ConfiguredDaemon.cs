@@ -164,6 +164,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         Ids = services.Ids,
         Parts = services.Parts!,
         Hooks = services.Hooks,
+        Copies = JobKindRunners.AbsentCopiesOf(services),
         // A recovery waits only for the holders that its self-backup knows.
         HolderJoined = () =>
         {

@@ -34,16 +34,9 @@ internal sealed class JobKindRunners : IDisposable
         var (config, state, stores, time) = (services.Config, services.State, services.Stores, services.Time);
         var registry = services.Registry!;
         var merger = new MergeProcess([.. CurrentProgram.Words(), MergeProgram.Word], TimeSpan.FromMinutes(2), time);
-        async Task<(IVersions, IAsyncDisposable?)> FindVersionsAsync(IStore copy, CancellationToken cancellation) =>
-            await CatalogRecords.ReadAsync(state, copy, time, cancellation) is { } records
-                ? (records.State.Versions, records)
-                : (state.Versions, null);
         _consolidation = new ConsolidationJob(config, state, stores, merger, time)
         {
-            Cluster = new AbsentCopies(config.StateDirectory, registry.OpenAsync, services.Parts!, time)
-            {
-                Own = new OwnHolders(config, stores, FindVersionsAsync, services.Parts!),
-            },
+            Cluster = AbsentCopiesOf(services),
             Damaged = place => services.Parts?.Copies?.NoteDamage(place),
         };
         _archiver = new CopyArchiver
@@ -98,6 +91,21 @@ internal sealed class JobKindRunners : IDisposable
                 ),
             };
 #pragma warning restore CS8524
+    }
+
+    /// <summary>Finds the copies of trees on other nodes, and in the stores of this one.</summary>
+    public static AbsentCopies AbsentCopiesOf(Services services)
+    {
+        var (config, state, time) = (services.Config, services.State, services.Time);
+        return new AbsentCopies(config.StateDirectory, services.Registry!.OpenAsync, services.Parts!, time)
+        {
+            Own = new OwnHolders(config, services.Stores, FindRecordsAsync, services.Parts!),
+        };
+
+        async Task<(IStateDb, IAsyncDisposable?)> FindRecordsAsync(IStore copy, CancellationToken cancellation) =>
+            await CatalogRecords.ReadAsync(state, copy, time, cancellation) is { } records
+                ? (records.State, records)
+                : (state, null);
     }
 
     public IJobKind Of(JobKind kind) => _kinds[(int)kind];

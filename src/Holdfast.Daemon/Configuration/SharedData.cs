@@ -38,7 +38,7 @@ internal static class SharedData
     /// <summary>
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
     /// that keeps copies of the share keeps copies of them too. The tree has all files at the top of the store, except those
-    /// of other jobs: a merged database may have been renamed.
+    /// of other jobs: a merged database may have been renamed. It has the directories too, unless the store has other uses.
     /// </summary>
     public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters)> MergedShares(HoldfastConfig config)
     {
@@ -47,11 +47,17 @@ internal static class SharedData
         {
             if (MergedStoreOf(config, job) is not { Share: null } store || MergedTreeOf(config, job) is not { } name) continue;
             var others = jobs.Where(other => other != job && MergedStoreOf(config, other) == store && MergedTreeOf(config, other) is not null);
-            yield return (store with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{PatternOf(job)}", .. others.Select(other => $"- /{PatternOf(other)}")]);
+            var isFirst = jobs.First(other => MergedStoreOf(config, other) == store) == job;
+            string[] directories = isFirst && IsOnlyMergedInto(config, store) ? [] : ["- */"];
+            yield return (store with { Share = name, Parts = 1 }, [.. directories, "- /.*", $"+ /{PatternOf(job)}", .. others.Select(other => $"- /{PatternOf(other)}")]);
         }
 
         static string PatternOf(JobConfig job) => MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;
     }
+
+    private static bool IsOnlyMergedInto(HoldfastConfig config, StoreConfig store) =>
+        !config.Jobs.Any(job => job.KindInfo.Effect != JobEffect.MergesDatabases && job.To.Contains(store.Name))
+        && !config.Stores.Any(other => other != store && other.Path?.StartsWith($"{store.Path?.TrimEnd('/')}/", StringComparison.Ordinal) == true);
 
     /// <summary>The store with the merged databases of a job.</summary>
     public static StoreConfig? MergedStoreOf(HoldfastConfig config, JobConfig job) => config.FindStore(job.To is [var to, ..] ? to : job.From!);

@@ -84,7 +84,7 @@ public sealed class Registry : IRegistry
         connection.SnapshotInto(file);
         // When it is restored, nodes have newer sets, and must not be sent back.
         using var snapshot = Connection.Open(file, readOnly: false);
-        snapshot.Execute("DELETE FROM deliveries");
+        snapshot.Execute("DELETE FROM deliveries; DELETE FROM sets");
         return true;
     }
 

@@ -76,6 +76,79 @@ public sealed class MergedRecoveryTests : IDisposable
         Assert.False(File.Exists(hub.At("canon", "deleted.db")));
     }
 
+    [Theory]
+    [InlineData("second")]
+    [InlineData("own")]
+    public async Task Its_own_shares_and_the_directories_of_the_merged_store_come_back(string holder)
+    {
+        const string Fill = """
+            cd "$1"; mkdir -p v1/empty; chmod 700 v1; echo one > v1/a; echo two > v1/gone; ln -s v1/a best
+            sqlite3 v1/held.db "CREATE TABLE games (id TEXT PRIMARY KEY); INSERT INTO games VALUES ('held out')"
+            """;
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder);
+        if (holder == "second")
+            await _scene.AddStorageAsync(hub);
+        await MergeAndPruneAsync(hub);
+        string[] stores = [hub.At("canon"), hub.At("models")];
+        Array.ForEach(stores, store => Shell.Run(Fill, store));
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        Array.ForEach(stores, store => File.Delete(Path.Combine(store, "v1", "gone")));
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        var before = List();
+
+        await RecoverAsync(hub);
+
+        await UntilMergedAsync(hub, Kept);
+        await Eventually.PollAsync(
+            () => Task.FromResult(List()),
+            now => now == before,
+            now => $"{before}, and not {now}",
+            ClusterFixture.Patience
+        );
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        await UntilMergedAsync(hub, Kept);
+        Assert.DoesNotContain("may lack files", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+
+        string List() =>
+            string.Concat(
+                stores.Select(store =>
+                    Shell.Try("cd \"$1\"; find v1 best -printf '%p %M %l\\n' | sort; cksum v1/*.db v1/a", store).Output
+                )
+            );
+    }
+
+    [Fact]
+    public async Task A_renamed_database_is_continued_from_its_last_state()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+        await UntilMergedAsync(hub, Kept);
+        ClusterMachine.Run("sqlite3", hub.At("canon", "all.db"), "DELETE FROM games WHERE id = '2'");
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        var versions = await hub.RunAsync("versions", "canon:all.db");
+        Assert.Contains("games.merged-merge:all.db --at", versions.Output, StringComparison.Ordinal);
+
+        File.Move(hub.At("canon", "all.db"), hub.At("canon", "season.db"));
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+
+        await UntilMergedAsync(hub, Kept - 1);
+    }
+
+    [Fact]
+    public async Task Waiting_for_the_copies_of_a_damaged_database_fails()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+
+        Shell.Run("dd if=/dev/zero of=\"$1\" bs=4096 seek=2 count=1 conv=notrunc", hub.At("canon", "all.db"));
+
+        var waited = (await hub.RunAsync("cluster", "wait")).Ended(1);
+        Assert.Contains("all.db is damaged", waited.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task It_merges_the_games_that_only_its_bucket_still_has()
     {
@@ -260,7 +333,7 @@ public sealed class MergedRecoveryTests : IDisposable
         await hub.Daemon!.KillAsync();
         Directory.Delete(hub.At("../state"), recursive: true);
         (await hub.RunAsync("recover", "--from", hub.At("archives"), "--passphrase-file", hub.At("phrase"))).Ended(0);
-        foreach (var store in (string[])["canon", "vault"])
+        foreach (var store in (string[])["canon", "models", "vault"])
         {
             Directory.Delete(hub.At(store), recursive: true);
             Directory.CreateDirectory(hub.At(store));
@@ -287,7 +360,7 @@ public sealed class MergedRecoveryTests : IDisposable
         await hub.UntilAsync(
             row =>
                 row.Nodes.Single(node => node.Name == "hub").Seen > edited
-                && row.Trees.Any(tree => tree is { Node: "hub", State: "safe" }),
+                && row.Trees.Any(tree => tree is { Node: "hub", State: "safe", Share: not "models" }),
             "a copy of the edit"
         );
         return spot;
@@ -301,18 +374,19 @@ public sealed class MergedRecoveryTests : IDisposable
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
             stores:
               canon: { kind: local, path: "{data}/canon"{{(share is null ? "" : $", share: {share}")}} }
+              models: { kind: local, path: "{data}/models", share: models }
               archives: { kind: local, path: "{data}/archives" }
               vault: { kind: local, path: "{data}/vault", max-full: 99%, target-full: 98%, min-free: 1% }
               own: {{own}}
             jobs:
-              keep: { kind: replicate, shares: [games, canonical], to: {{holder}}, copies: {{copies}} }
+              keep: { kind: replicate, shares: [games, canonical, models], to: {{holder}}, copies: {{copies}} }
               merge: { kind: consolidate, from: games, {{(
                 share == "games" ? "" : "to: canon,"
             )}} key: games.id, into: all.db, every: 365d }
               self: { kind: self-backup, to: archives, cron: "0 0 29 2 *", passphrase: "file:{data}/phrase" }
             """
         );
-        foreach (var name in (string[])["canon", "archives", "own", "vault"])
+        foreach (var name in (string[])["canon", "models", "archives", "own", "vault"])
             Directory.CreateDirectory(hub.At(name));
         hub.Write("phrase", "a long test passphrase");
         ClusterMachine.Run("chmod", "600", hub.At("phrase"));

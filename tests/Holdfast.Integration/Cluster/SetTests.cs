@@ -55,6 +55,46 @@ public sealed class SetTests : IDisposable
         Assert.All(trainers[..2], trainer => Assert.Equal(2, Directory.GetFiles(trainer.At("sets", "current")).Length));
     }
 
+    [Fact]
+    public async Task A_recovered_coordinator_compares_its_first_set_with_the_one_that_trainers_have()
+    {
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              training: { kind: local, path: "{data}/training", share: training }
+              archives: { kind: local, path: "{data}/archives" }
+            jobs:
+              sets: { kind: distribute, from: training, to: role:trainer, quiet: 2s, every: 2s }
+              self: { kind: self-backup, to: archives, cron: "0 0 29 2 *", passphrase: "file:{data}/phrase" }
+            """);
+        Write(hub, "first");
+        hub.Write("phrase", "a long test passphrase");
+        ClusterMachine.Run("chmod", "600", hub.At("phrase"));
+        Directory.CreateDirectory(hub.At("archives"));
+        (await hub.RunAsync("cluster", "init", "--name", "hub")).Ended(0);
+        await hub.StartAsync();
+        var trainer = Node("one", "trainer");
+        await ClusterFixture.JoinAsync(hub, trainer, "ephemeral");
+        await UntilThereAsync("7");
+        (await hub.RunAsync("run", "sets", "--once")).Ended(0);
+        (await hub.RunAsync("run", "self")).Ended(0);
+        hub.Write("training/large", new string('x', 1000));
+        await UntilThereAsync("large");
+
+        await hub.Daemon!.KillAsync();
+        Directory.Delete(hub.At("../state"), recursive: true);
+        (await hub.RunAsync("recover", "--from", hub.At("archives"), "--passphrase-file", hub.At("phrase"))).Ended(0);
+        File.Delete(hub.At("training", "large"));
+        Write(hub, "later");
+        await hub.StartAsync();
+
+        (await hub.RunAsync("run", "sets", "--once")).Ended(3);
+        Assert.True(File.Exists(trainer.At("sets", "current", "large")));
+
+        Task UntilThereAsync(string name) =>
+            Eventually.PollAsync(() => Task.FromResult(File.Exists(trainer.At("sets", "current", name))), isThere => isThere, _ => $"{name} on the trainer", ClusterFixture.Patience);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(", combine: files")]

@@ -51,7 +51,9 @@ internal static class ClusterForgetHandler
         var name = call.Needed("node");
         if (nodes.Values.FirstOrDefault(node => node.Name == name || node.Id == name) is { } known) return known.Id;
         // Nodes that were revoked, or that joined another registry, are known by their data alone.
-        var others = (await registry.TreesAsync(call.Services.Time.GetUtcNow(), cancellation)).Select(tree => tree.Tree.Node).Where(id => !nodes.ContainsKey(id)).Distinct(StringComparer.Ordinal).ToArray();
+        var trees = (await registry.TreesAsync(call.Services.Time.GetUtcNow(), cancellation)).Where(tree => !nodes.ContainsKey(tree.Tree.Node)).ToList();
+        if (trees.Where(tree => tree.OriginName == name).Select(tree => tree.Tree.Node).Distinct(StringComparer.Ordinal).ToArray() is [var named]) return named;
+        var others = trees.Select(tree => tree.Tree.Node).Distinct(StringComparer.Ordinal).ToArray();
         var start = CopyRuns.ParseNodeDirectory(name).Id;
         return others.Where(id => start.Length >= ClusterNode.ShortIdLength && id.StartsWith(start, StringComparison.Ordinal)).ToArray() is [var found] ? found
             : throw new UsageException($"there is no node '{name}'; nodes: {string.Join(", ", nodes.Values.Select(node => node.Name).Concat(others.Select(id => ClusterReader.NameOf(id, nodes))).Order(StringComparer.Ordinal))}");

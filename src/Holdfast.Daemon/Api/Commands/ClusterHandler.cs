@@ -1,6 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster;
+using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Cluster.Peers;
 using Holdfast.Daemon.Configuration;
@@ -116,6 +117,16 @@ internal static class ClusterHandler
     }
 
     internal static ClusterIdentity? Load(CommandCall call) => Changed(() => ClusterIdentity.Load(call.Services.Config.StateDirectory, call.Services.Time));
+
+    /// <summary>The copies that this node holds of a share of its own, or of its merged databases.</summary>
+    internal static IEnumerable<HeldCopy> FindOwnCopies(CommandCall call, string store)
+    {
+        var config = call.Services.Config;
+        var shares = config.Stores.Concat(SharedData.MergedShares(config).Select(merged => merged.Store))
+            .Where(one => one.Name == store && one.Share is not null).Select(one => one.Share).ToList();
+        if (shares.Count == 0 || Load(call) is not { } node) return [];
+        return CopyRuns.ReadCopies(config).Where(copy => copy.Node == node.Id && shares.Contains(copy.Share));
+    }
 
     private static T Changed<T>(Func<T> work)
     {

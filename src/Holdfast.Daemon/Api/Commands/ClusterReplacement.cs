@@ -93,9 +93,7 @@ internal static class ClusterReplacement
             );
         using var fetcher = new ShareFetcher(
             identity,
-            config,
-            call.Services.Stores,
-            call.Services.Ids.Next,
+            new TreeFetch(config, call.Services.Stores, call.Services.Ids.Next, call.Services.Time),
             call.Services.Log,
             call.Services.Time
         );

@@ -33,6 +33,18 @@ internal static class ClusterWaitHandler
         }
         var lastMessage = time.GetTimestamp();
         await PeriodicTask.PollAsync(PollInterval, time, CheckAsync, cancellation);
+        foreach (var (share, scope) in scopes)
+        {
+            foreach (var path in await FindDamagedAsync(call, share, scope, cancellation))
+            {
+                var name = Path.Join(share.Store.Path, path.ToString());
+                await call.Sink.ErrorAsync(
+                    $"{name} is damaged, and so are its newest copies; see: holdfast findings",
+                    cancellation
+                );
+                exit = ExitCode.Failed;
+            }
+        }
         return exit;
 
         async Task<bool> CheckAsync()
@@ -119,6 +131,29 @@ internal static class ClusterWaitHandler
             )
                 yield return $"{name} is a link to {target}, which gets no copies; share that too, or exclude the link";
         }
+    }
+
+    // Other holders keep their intact copy, and name the file as missing. This node saves it as it is.
+    private static async Task<List<TreePath>> FindDamagedAsync(
+        CommandCall call,
+        ShareWatch share,
+        Scope scope,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<TreePath>();
+        foreach (
+            var copy in ClusterHandler.FindOwnCopies(call, share.Store.Name).Where(copy => copy.Share == share.Name)
+        )
+            found.AddRange(
+                from open in await call.Services.State.Findings.OpenAsync(copy.Rule, int.MaxValue, cancellation)
+                where open.Finding.Code == Finding.DamagedDatabase && open.Finding.Store == copy.Place.Name
+                where
+                    scope.Items?.Any(item => open.Finding.Path.AndAbove().Contains(item.Path) || item.Path.IsRoot)
+                    != false
+                select open.Finding.Path
+            );
+        return [.. found.Distinct()];
     }
 
     private static StorePaths PathsOf(CommandCall call, params ShareWatch[] shares) =>

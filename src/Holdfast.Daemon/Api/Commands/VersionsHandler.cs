@@ -1,6 +1,5 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
-using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
@@ -20,8 +19,8 @@ internal static class VersionsHandler
             // The file itself is listed once.
             rows.AddRange((await ListAsync(call, name, cancellation)).Where(row => name == where || row.Store != name.Store));
         }
-        foreach (var copy in FindOwnCopies(call, where.Store))
-            rows.AddRange(await ListAsync(call, where with { Store = copy }, cancellation));
+        foreach (var copy in ClusterHandler.FindOwnCopies(call, where.Store).Where(copy => call.Services.Config.FindStore(copy.Place.Name) is not null))
+            rows.AddRange(await ListAsync(call, where with { Store = copy.Place.Name }, cancellation));
         var foreign = await ForeignNames.FindAsync(call.Services.Config, call.Services.State, where, cancellation);
         foreach (var name in foreign.Select(one => one.Name).Distinct())
             rows.AddRange(await new CopyTable(name.Path).SavedAsync(call.Services.State, name, null, cancellation).ToListAsync(cancellation));
@@ -64,17 +63,6 @@ internal static class VersionsHandler
 
         async ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken token) =>
             NestedDeltas.AddTo(await services.OpenAsync(name, writable, token), services.Config, services.Stores);
-    }
-
-    // The copies that a node of a cluster keeps of its own shares and merged databases.
-    private static IEnumerable<string> FindOwnCopies(CommandCall call, string store)
-    {
-        var config = call.Services.Config;
-        var shares = config.Stores.Concat(SharedData.MergedShares(config).Select(merged => merged.Store))
-            .Where(one => one.Name == store && one.Share is not null).Select(one => one.Share).ToList();
-        if (shares.Count == 0 || ClusterHandler.Load(call) is not { } node) return [];
-        return CopyRuns.ReadCopies(config).Where(copy => copy.Node == node.Id && shares.Contains(copy.Share))
-            .Select(copy => copy.Place.Name).Where(name => config.FindStore(name) is not null);
     }
 
     // The store itself, where jobs copy from it to, and where they copy to it from.

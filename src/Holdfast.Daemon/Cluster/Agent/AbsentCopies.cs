@@ -66,8 +66,11 @@ internal sealed class AbsentCopies(
         [
             .. from tree in all
             from node in nodes
-            select HolderOf(node, tree) with
+            let holder = HolderOf(node, tree)
+            select holder with
             {
+                // The records of this machine may be older than its copies. Its stores are asked one by one.
+                OpenLast = node.Id == identity.Id ? _ => default : holder.OpenLast,
                 Name = node.Id == identity.Id ? string.Join(" or ", here.DefaultIfEmpty("this machine")) : node.Name,
                 // A self-backup does not list the copies that were made since.
                 IsKnown =
@@ -180,25 +183,28 @@ internal sealed class AbsentCopies(
         }
     }
 
-    private CopyHolder HolderOf(ClusterNode node, TreeId tree) =>
-        new(
-            node.Name,
-            async cancellation =>
-            {
-                try
-                {
-                    return await OpenAsync(FileStates.NameOf(tree), [node.Id], cancellation);
-                }
-                // It has no copy, or an earlier version of Holdfast.
-                catch (StoreException e) when (e.IsMissing)
-                {
-                    return null;
-                }
-            }
-        )
+    private CopyHolder HolderOf(ClusterNode node, TreeId tree)
+    {
+        return new(node.Name, token => TryOpenAsync(FileStates.NameOf(tree), token))
         {
             IsOnline = time.GetUtcNow() - node.Seen <= ClusterReader.Silence,
+            Tree = tree,
+            OpenLast = token => TryOpenAsync(new InheritedTree(tree, [], 0).Name, token),
         };
+
+        async ValueTask<IStore?> TryOpenAsync(TreeId name, CancellationToken cancellation)
+        {
+            try
+            {
+                return await OpenAsync(name, [node.Id], cancellation);
+            }
+            // It has no copy, or an earlier version of Holdfast.
+            catch (StoreException e) when (e.IsMissing)
+            {
+                return null;
+            }
+        }
+    }
 
     private async ValueTask<IStore> OpenAsync(TreeId tree, string[] nodes, CancellationToken cancellation)
     {

@@ -27,6 +27,7 @@ internal sealed class ClusterService
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MergeDelay = TimeSpan.FromHours(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
+    private ShareRecovery? _recovery;
 
     /// <summary>The configuration.</summary>
     public required HoldfastConfig Config { get; init; }
@@ -54,6 +55,9 @@ internal sealed class ClusterService
 
     /// <summary>Calls hooks that make new sets.</summary>
     public required HookRunner Hooks { get; init; }
+
+    /// <summary>Finds the copies of this node's shares after a recovery.</summary>
+    public required IAbsentCopies Copies { get; init; }
 
     /// <summary>Called on a coordinator when a node that may hold copies has first reported.</summary>
     public required Action HolderJoined { get; init; }
@@ -86,6 +90,7 @@ internal sealed class ClusterService
         var inspector = new CopyInspector(Config, State, runs, copies, Time);
         Parts.Copies = copies;
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
+        using var recovery = _recovery = coordinator is null ? null : new ShareRecovery(Config, Stores, Copies, new TreeFetch(Config, Stores, Ids.Next, Time), State.Findings, Time);
         var shares = Config.Stores.Where(store => store.Share is not null)
             .Select(store => Watch(store, isEphemeral, Stores))
             .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters)))
@@ -169,7 +174,7 @@ internal sealed class ClusterService
             }),
             Sets = new NodeSets(identity.Id, sources, receivers, Hooks, Deliveries, () => agent!.Wake(), Time)
             {
-                MayExport = () => !Config.Jobs.Any(job => RecoveredMachine.IsAwaited(Config, job)),
+                MayExport = () => recovery?.IsFetching != true && !Config.Jobs.Any(job => RecoveredMachine.IsAwaited(Config, job)),
             },
             Answered = view =>
             {
@@ -185,11 +190,12 @@ internal sealed class ClusterService
         Log.Info("cluster", "taking part", ("node", identity.Name), ("role", identity.Role.ToString().ToLowerInvariant()), ("listen", network.Addresses.Count == 0 ? "off" : string.Join(' ', network.Addresses)));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var reserving = identity.Role is NodeRole.Storage or NodeRole.Coordinator ? StateReserve.RunAsync(Config.StateDirectory, Log, Time, end.Token) : Task.CompletedTask;
+        var recovering = recovery?.RunAsync(identity.Id, end.Token) ?? Task.CompletedTask;
         try { await agent.RunAsync(cancellation); }
         finally
         {
             await end.CancelAsync();
-            try { await reserving; }
+            try { await Task.WhenAll(reserving, recovering); }
             catch (OperationCanceledException) { /* as asked */ }
         }
     }
@@ -202,7 +208,7 @@ internal sealed class ClusterService
         {
             OwnFilters = filters,
             // Their copies would take a new machine's empty directory for a deletion.
-            Awaited = () => RecoveredMachine.FindAwaited(Config, store) is { } merging ? $"job {merging.Name} has not merged since the recovery" : null,
+            Awaited = () => RecoveredMachine.FindAwaited(Config, store) is { } merging ? $"job {merging.Name} has not merged since the recovery" : _recovery?.FindAwaited(store.Share!),
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

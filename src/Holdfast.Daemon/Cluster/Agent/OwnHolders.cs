@@ -9,8 +9,8 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
-/// <summary>Finds the versions of a copy, in its catalog if the state lacks them. The caller disposes the records.</summary>
-internal delegate Task<(IVersions Versions, IAsyncDisposable? Records)> FindVersions(
+/// <summary>Finds the records of a copy, in its catalog if the state lacks them. The caller disposes the second value.</summary>
+internal delegate Task<(IStateDb Records, IAsyncDisposable? Owner)> FindRecords(
     IStore copy,
     CancellationToken cancellation
 );
@@ -19,7 +19,7 @@ internal delegate Task<(IVersions Versions, IAsyncDisposable? Records)> FindVers
 /// The stores of this machine as holders. The node itself serves only the best copy of a tree, and none that is newer
 /// than the self-backup from which it was recovered.
 /// </summary>
-internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, FindVersions find, ClusterParts parts)
+internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, FindRecords find, ClusterParts parts)
 {
     private IEnumerable<StoreConfig> Servers =>
         config.Stores.Where(store => TakesCopies(store) && !SharedData.IsReadInPlace(store));
@@ -36,6 +36,8 @@ internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, Find
             select new CopyHolder(store.Name, token => OpenUnservedAsync(store.Name, token))
             {
                 IsKnown = known.Contains(store.Name) || store is { IsRemote: true, Removable: false },
+                Tree = tree,
+                OpenLast = token => OpenAsync(store.Name, CopyRuns.DirectoryOf(origin, tree), token, isLast: true),
             };
 
         // What the node serves is compared with its hashes.
@@ -78,7 +80,12 @@ internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, Find
     private bool TakesCopies(StoreConfig store) =>
         config.Jobs.Any(job => job.Kind == JobKind.Replicate && job.To.Contains(store.Name));
 
-    private async ValueTask<IStore?> OpenAsync(string name, string directory, CancellationToken cancellation)
+    private async ValueTask<IStore?> OpenAsync(
+        string name,
+        string directory,
+        CancellationToken cancellation,
+        bool isLast = false
+    )
     {
         await using var outer = await stores.OpenAsync(name, null, writable: false, cancellation);
         if (await outer.StatAsync(TreePath.From(directory), cancellation) is null)
@@ -86,15 +93,26 @@ internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, Find
         var copy = NestedStore.In(outer, directory).ConfigIn(config);
         var opener = stores.For(config with { Stores = [copy], Jobs = [] });
         var store = await opener.OpenAsync(copy.Name, null, writable: false, cancellation);
+        var (owner, view) = (default(IAsyncDisposable), default(IStore));
         try
         {
-            var (versions, records) = await find(store, cancellation);
-            return new FileStates(store, versions, records);
+            (var records, owner) = await find(store, cancellation);
+            if (!isLast)
+                view = new FileStates(store, records.Versions, owner);
+            else if (
+                (await records.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).MaxBy(one => one.Latest) is
+                { } last
+            )
+                view = new LastState(store, records.Baselines, last.Pair, owner);
+            return view;
         }
-        catch
+        finally
         {
-            await store.DisposeAsync();
-            throw;
+            if (view is null)
+            {
+                await (owner?.DisposeAsync() ?? default);
+                await store.DisposeAsync();
+            }
         }
     }
 }

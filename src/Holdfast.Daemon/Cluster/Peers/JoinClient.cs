@@ -36,7 +36,7 @@ internal static class JoinClient
         {
             (joined, var problems, var mayStart) = await TryAsync(stateDirectory, keys, token, name, time, cancellation);
             if (joined is not null) return true;
-            if (!mayStart || time.GetElapsedTime(began) >= Patience) throw new JoinException($"no coordinator answers: {string.Join("; ", problems)}");
+            if (!mayStart || time.GetElapsedTime(began) >= Patience) throw new JoinException($"no coordinator answers: {string.Join("; ", problems)}. If it has moved, use a new token, or name its address in cluster.coordinators");
             return false;
         }, cancellation);
         return joined!;

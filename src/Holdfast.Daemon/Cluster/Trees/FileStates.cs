@@ -10,6 +10,7 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// <summary>
 /// All contents that a copy has of its files, the current one and the versions, each as <c>PATH/MTIME</c>. A listing has
 /// no directories and no order, and its scope names the files. Versions and deleted files have a link count of 0.
+/// A name that a rename has left free has the content that it had last.
 /// </summary>
 internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposable? records = null)
     : ReadOnlyWrapper(copy)
@@ -44,6 +45,8 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
             yield return StateOf(entry.Path, entry with { Links = deleted.Contains(entry.Path) ? 0 : 1 });
         await foreach (var version in ListVersionsAsync(request.Scope, cancellation))
             yield return StateOf(version.Path, version.Was! with { Links = 0 });
+        await foreach (var (from, _, content) in ListRenamedAsync(request.Scope, cancellation))
+            yield return StateOf(from, content with { Links = 0 });
     }
 
     public override ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
@@ -60,10 +63,15 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
                 return current;
             await current.DisposeAsync();
         }
-        var version =
-            await ListVersionsAsync(ScopeOf(expected.Path), cancellation)
-                .FirstOrDefaultAsync(one => one.Was!.Mtime == expected.Mtime, cancellation)
-            ?? throw new StoreException(Facts.Name, path, StoreFault.NotFound, "that version is no longer there");
+        var version = await ListVersionsAsync(ScopeOf(expected.Path), cancellation)
+            .FirstOrDefaultAsync(one => one.Was!.Mtime == expected.Mtime, cancellation);
+        if (version is null)
+        {
+            await foreach (var (_, to, moved) in ListRenamedAsync(ScopeOf(expected.Path), cancellation))
+                if (moved.Mtime == expected.Mtime)
+                    return await OpenReadAsync(StateOf(to, moved), cancellation);
+            throw new StoreException(Facts.Name, path, StoreFault.NotFound, "that version is no longer there");
+        }
         var content = await Inner.GetCapability<IVersionStore>()!.OpenKeptAsync(version.Place, cancellation);
         return version.Hash is { } hash
             ? new CheckedReader(content, hash, () => new(Facts.Name, path, StoreFault.Other, "that version is damaged"))
@@ -87,11 +95,37 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
             ),
         };
 
+    private async IAsyncEnumerable<(TreePath From, TreePath To, Entry Content)> ListRenamedAsync(
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var paths = scope.Items?.Select(item => item.Path).ToHashSet();
+        var renames = (await versions.RenamedAsync(Facts.Uuid, 0, cancellation)).ToLookup(one => one.From);
+        foreach (var last in renames.Where(same => paths?.Contains(same.Key) != false).Select(same => same.First()))
+        {
+            if (await Inner.StatAsync(last.From, cancellation) is null && await FollowAsync(last) is var (to, content))
+                yield return (last.From, to, content);
+        }
+
+        // Its content has since become a version of the new name, was renamed again, or is still there.
+        async Task<(TreePath, Entry)?> FollowAsync(Renamed rename)
+        {
+            var next = renames[rename.To].LastOrDefault(one => one.At > rename.At);
+            var version = await ListVersionsAsync(Scope.Of([new ScopeItem(rename.To, false)]), cancellation)
+                .FirstOrDefaultAsync(one => one.Span.Until > rename.At && !(one.Span.Until > next?.At), cancellation);
+            return version is not null ? (rename.To, version.Was!)
+                : next is not null ? await FollowAsync(next)
+                : await Inner.StatAsync(rename.To, cancellation) is { IsFile: true } file ? (rename.To, file)
+                : null;
+        }
+    }
+
     private IAsyncEnumerable<TrashedVersion> ListVersionsAsync(Scope scope, CancellationToken cancellation)
     {
         var paths = scope.Items?.Select(item => item.Path).ToHashSet();
         return versions
-            .OfStoreAsync(Facts.Uuid, cancellation)
+            .OfStoreAsync(Facts.Uuid, scope, cancellation)
             .Where(one => one is { Was.IsFile: true, WasDamaged: false } && paths?.Contains(one.Path) != false);
     }
 }

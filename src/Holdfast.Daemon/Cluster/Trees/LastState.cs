@@ -8,7 +8,8 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// A tree as its copy last saw it, by the records of that copy. The copy itself also has the files that were deleted,
 /// and its store may not keep exact times and modes.
 /// </summary>
-internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair) : MappedStore
+internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair, IAsyncDisposable? records = null)
+    : MappedStore
 {
     public override StoreFacts Facts { get; } = FactsOf(copy, isRecorded: true);
 
@@ -35,7 +36,11 @@ internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair
         : await FindAsync(path, cancellation) is { } record ? EntryOf(record)
         : null;
 
-    public override ValueTask DisposeAsync() => copy.DisposeAsync();
+    public override async ValueTask DisposeAsync()
+    {
+        await (records?.DisposeAsync() ?? default);
+        await copy.DisposeAsync();
+    }
 
     protected override async ValueTask<(IStore Store, Entry Entry)?> LocateAsync(
         TreePath path,

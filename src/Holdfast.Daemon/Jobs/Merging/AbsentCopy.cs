@@ -1,4 +1,5 @@
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 
 namespace Holdfast.Daemon.Jobs.Merging;
 
@@ -30,6 +31,12 @@ internal sealed record AbsentCopy(
 /// <param name="OpenStates">Opens all contents that it has of the files, as <c>PATH/MTIME</c>; null if it has none.</param>
 internal sealed record CopyHolder(string Name, Func<CancellationToken, ValueTask<IStore?>> OpenStates)
 {
+    /// <summary>The tree; known only of those from <see cref="IAbsentCopies.FindHoldersAsync"/>.</summary>
+    public TreeId Tree { get; init; }
+
+    /// <summary>Opens the tree as the copy last saw it; null without a copy. Known like <see cref="Tree"/>.</summary>
+    public Func<CancellationToken, ValueTask<IStore?>> OpenLast { get; init; } = _ => default;
+
     /// <summary>Whether the registry lists its copy. Otherwise it only may have one.</summary>
     public bool IsKnown { get; init; } = true;
 
@@ -41,7 +48,7 @@ internal sealed record CopyHolder(string Name, Func<CancellationToken, ValueTask
 internal interface IAbsentCopies
 {
     /// <summary>Finds the trees of a share, with what some stores of this machine lack of them.</summary>
-    /// <exception cref="Engine.Cluster.RegistryException">The registry does not answer.</exception>
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
     Task<IReadOnlyList<AbsentCopy>> FindAsync(
         string share,
         IReadOnlyList<string> stores,
@@ -53,6 +60,6 @@ internal interface IAbsentCopies
     Task<IReadOnlyList<AbsentCopy>> ListServersAsync(string share, CancellationToken cancellation);
 
     /// <summary>Finds the nodes that may have copies of the trees with some name.</summary>
-    /// <exception cref="Engine.Cluster.RegistryException">The registry does not answer.</exception>
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
     Task<IReadOnlyList<CopyHolder>> FindHoldersAsync(string name, CancellationToken cancellation);
 }

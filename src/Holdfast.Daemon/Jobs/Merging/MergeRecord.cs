@@ -205,7 +205,11 @@ internal sealed record MergeRecord(
     public static bool IsExcludedCopy(JobConfig job, TreePath path)
     {
         var names = path.ToString().Split('/');
-        if (names is [_, var tree, var file] && HostTree.IsMerged(tree) && !RuleOf(job).Into.Matches(file))
+        if (
+            names is [_, var tree, var file, ..]
+            && HostTree.IsMerged(tree)
+            && (names.Length > 3 || !RuleOf(job).Into.Matches(file))
+        )
             return true;
         return job.Filters.DecideFromRoot(path, false) is { Included: false, Rule: { } rule }
             && rule.Text.Contains(names[0], StringComparison.Ordinal);

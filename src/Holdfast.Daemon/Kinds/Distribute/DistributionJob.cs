@@ -65,15 +65,25 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         if (identity.Role != NodeRole.Coordinator) return run with { State = RunState.Failed, Message = $"{identity.Name} is no coordinator; move the job to the configuration of one" };
         var registry = await open(cancellation);
         var (started, began) = (time.GetTimestamp(), time.GetTimestamp());
-        var examination = run.Trigger == RunTrigger.Command ? FormattableString.Invariant($"{run.Id}-{time.GetUtcNow().UtcTicks};") : null;
+        var own = FormattableString.Invariant($"{run.Id}-{time.GetUtcNow().UtcTicks};");
         var isApproved = run.ApprovedDigest is not null;
         while (true)
         {
             var known = await registry.SetsAsync(cancellation);
             var delivery = SetRules.DeliveryOf(known, job.Name, job.From!);
             var options = job.OptionsOf<DistributeOptions>();
+            // A recovered registry has old reports of the sets with which a new one is compared.
+            var isUnsure = delivery.Set is null && run.Trigger != RunTrigger.Plan && SetRules.Previous(known, delivery) is not null
+                && SetRules.Propose(known, options.Tell(job, delivery), options.DemandsOf(job)) is not null;
+            var examination = run.Trigger == RunTrigger.Command || isUnsure ? own : null;
             var isNews = !options.IsTold(job, delivery) || delivery.Relay != identity.Id || (examination is not null && examination != delivery.Examination);
             delivery = options.Tell(job, delivery) with { Relay = identity.Id, Examination = examination ?? delivery.Examination };
+            if (isUnsure && time.GetElapsedTime(started) < Settling && SetRules.ReceiversOf(known, delivery).Any(one => IsUnexamined(one, delivery)))
+            {
+                if (isNews) await registry.DeliverAsync(identity.Id, delivery, cancellation);
+                await Task.Delay(Look, time, cancellation);
+                continue;
+            }
             var (question, guard) = ((string?)null, RunReasons.None);
             if (await ProposeAsync(known, delivery, options.DemandsOf(job), cancellation) is var (newer, compared))
             {
@@ -222,7 +232,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var lacking = new List<LackingStore>();
         if (delivery.Set is not { } set) return lacking;
         var (before, behind) = (_behind.GetValueOrDefault(delivery.Job) ?? [], new Dictionary<KeptSet, long>());
-        foreach (var receiver in SetRules.ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id || IsUnexamined(one)))
+        foreach (var receiver in SetRules.ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id || (one.Silence < Patience.Present && IsUnexamined(one, delivery))))
         {
             var isAway = receiver.Silence >= Patience.Present;
             // What was wrong with an earlier set says nothing of this one.
@@ -235,9 +245,10 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         }
         _behind[delivery.Job] = behind;
         return lacking;
-
-        bool IsUnexamined(KnownReceiver one) => one.Silence < Patience.Present && one.Report.Examined?.Contains(delivery.Examination, StringComparison.Ordinal) == false;
     }
+
+    private static bool IsUnexamined(KnownReceiver receiver, SetDelivery delivery) =>
+        receiver.Report.Examined?.Contains(delivery.Examination, StringComparison.Ordinal) == false;
 
     /// <summary>What a new set changes, for people who are to approve it. The first line names the set: what is approved is this one.</summary>
     private static List<Operation> Describe(FileSet? before, SetProposal newer, SetComparison? compared)
