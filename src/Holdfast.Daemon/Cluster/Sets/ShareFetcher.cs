@@ -7,7 +7,6 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Cluster.Sets;
 

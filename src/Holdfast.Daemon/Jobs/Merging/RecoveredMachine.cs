@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Cluster;
 using Holdfast.State;
@@ -98,7 +99,7 @@ internal static class RecoveredMachine
 
     private static void RemoveStages(string stateDirectory)
     {
-        if (Directory.Exists(Path.Combine(stateDirectory, Shares)))
-            Directory.Delete(Path.Combine(stateDirectory, Shares), recursive: true);
+        var stages = Path.Combine(stateDirectory, Shares);
+        PrivateTree.RemoveIfThere(Path.GetDirectoryName(stages)!, Path.GetFileName(stages));
     }
 }
