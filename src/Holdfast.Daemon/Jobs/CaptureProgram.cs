@@ -13,6 +13,8 @@ public static class CaptureProgram
     // Whoever asked copies what it has not read in time. If it hangs, other programs get their log back all the same.
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan NextConnection = TimeSpan.FromSeconds(1);
+
     /// <summary>Copies the database it is told of.</summary>
     /// <returns>The exit code: 0 when there is a copy, 1 when not, 2 when nothing was asked.</returns>
     public static int Run(TextReader input, TextWriter output, TimeProvider time)
@@ -65,6 +67,7 @@ public static class CaptureProgram
                 if (!request.Place.IsReopened && TryRead(locks: false)) return null;
                 if (site.IsSmall() && TryRecover(request, site, taker, time, Beat, canLock: true) is null) return null;
                 site.CheckNotReplaced();
+                if (request.Place.IsReopened && TryWhileOpen(site, () => !taker.IsLocked() && TryRead(locks: true), time)) return null;
             }
             CaptureException? unlocked = null;
             try
@@ -92,6 +95,17 @@ public static class CaptureProgram
         catch (CaptureException e) { return e; }
         catch (SnapshotException e) { return new CaptureException(FaultOf(e.Fault), e.Message); }
         catch (StateException e) { return new CaptureException(CaptureFault.Failed, e.Message); }
+    }
+
+    // SQLite reads it only while an application has it open, which may be for moments.
+    private static bool TryWhileOpen(CaptureSite site, Func<bool> read, TimeProvider time)
+    {
+        for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < NextConnection; Task.Delay(TimeSpan.FromMilliseconds(1), time).Wait())
+        {
+            try { if (!site.IsUnused()) return read(); }
+            catch (SnapshotException e) when (e.Fault == SnapshotFault.Unfinished) { /* it was closed just now */ }
+        }
+        return false;
     }
 
     // False if no state of it can be held.

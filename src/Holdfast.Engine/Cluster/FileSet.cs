@@ -52,6 +52,10 @@ public sealed record FileSet
         return this with { Names = names, Files = names.Length, Bytes = names.Sum(file => file.Size) };
     }
 
+    /// <summary>Whether its newest file is older than that of another set, by the times in their ids.</summary>
+    public bool IsOlderThan(FileSet other) =>
+        string.CompareOrdinal(Id[..(Id.LastIndexOf('-') + 1)], other.Id[..(other.Id.LastIndexOf('-') + 1)]) < 0;
+
     /// <summary>Whether an id can be the name of a directory: it comes from another machine.</summary>
     public static bool IsId(string id)
     {

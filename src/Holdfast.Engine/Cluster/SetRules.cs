@@ -69,6 +69,13 @@ public static class SetRules
         // Sets without names, and those of earlier versions, have no details.
         if (newer.Report.Damage is { } damage && proposal.Set.Names.All(file => file.Damage is null))
             return proposal with { Question = damage, Guard = RunReasons.DamagedSet };
+        // After a recovery, the share may have come back from a copy that lacks the last set.
+        if (delivery.Set is null && Previous(known, delivery) is { } held && proposal.Set.IsOlderThan(held))
+            return proposal with
+            {
+                Question = $"set {proposal.Set.Id} is older than set {held.Id}, which the stores have",
+                Guard = RunReasons.NotRestored,
+            };
         var isOther = delivery.Origin is not null && delivery.Origin != newer.Node.Id;
         proposal = Judge(proposal, Previous(known, delivery), demands, compared);
         return isOther && proposal.Guard == RunReasons.MaxDelete

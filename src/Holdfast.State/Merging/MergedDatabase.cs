@@ -542,6 +542,14 @@ internal sealed class MergedDatabase
                 Record(game, entry with { WasShortened = true }, isBase: false);
             return;
         }
+        if (merge.PartlyCleaned is { } cleaned)
+        {
+            game.End(
+                game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded,
+                $"it has lost its first rows in {cleaned}, as in a cleanup; delete them in the merged database to accept that"
+            );
+            return;
+        }
         if (game.IsMisplaced && succession is Succession.Correction or Succession.Replacement)
         {
             // The game stays whole in one place, because edits and references cannot move with it.

@@ -31,6 +31,7 @@ internal static class ReusedKey
     )
     {
         var (differing, isVaried, isRewritten, hasProof) = (new HashSet<int>(), false, false, false);
+        var isResized = false;
         foreach (var (name, columns, rows) in merged)
         {
             if (tree.IndexOf(name) is not (>= 0 and var at) || at >= tree.Members)
@@ -54,6 +55,7 @@ internal static class ReusedKey
                 if (isSameText && variety >= MinVariety && isMostlyUnique)
                     return Likeness.Same;
                 isRewritten |= isDifferent && variety >= Distinctive;
+                isResized |= isDifferent && variety >= Distinctive && rows.Count != theirs.Count;
                 hasProof |=
                     at == 0
                         ? place != tree.Key && common > 0 && IsTimeOrId(game.Row(0, 0)[place])
@@ -63,7 +65,8 @@ internal static class ReusedKey
                 isVaried |= isDifferent && variety >= MinVariety;
             }
         }
-        return isVaried && differing.Count > 1 ? Likeness.Other
+        // An edit that rewrites a column keeps the rows.
+        return (isVaried && differing.Count > 1) || (isResized && !hasProof) ? Likeness.Other
             : isRewritten && !hasProof ? Likeness.Unproven
             : Likeness.Same;
     }

@@ -72,6 +72,9 @@ internal sealed class ThreeWayMerge
     /// <summary>A table in which a correction lacks the last rows, as an older copy would; null for none.</summary>
     public string? Shortened { get; private set; }
 
+    /// <summary>A table in which a correction lacks only the first rows, as in a cleanup; null for none.</summary>
+    public string? PartlyCleaned { get; private set; }
+
     /// <summary>A table in which <see cref="Changes"/> delete a row that the application has edited; null for none.</summary>
     public string? LosesEdit { get; private set; }
 
@@ -202,6 +205,9 @@ internal sealed class ThreeWayMerge
         {
             if (isCorrected && table.Theirs.Count < table.Base.Count && table.InTheirs[^1] < 0)
                 Shortened ??= _map.Target.Tables[at].Shape.Name;
+            var first = table.InTheirs.TakeWhile(theirs => theirs < 0).Count();
+            if (isCorrected && first > 1 && first + table.Theirs.Count == table.Base.Count)
+                PartlyCleaned ??= _map.Target.Tables[at].Shape.Name;
             if (isLostEdited)
                 LosesEdit ??= _map.Target.Tables[at].Shape.Name;
             Changes.AddRange(lost);

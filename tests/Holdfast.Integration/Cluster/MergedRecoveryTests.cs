@@ -136,6 +136,39 @@ public sealed class MergedRecoveryTests : IDisposable
         await UntilMergedAsync(hub, Kept - 1);
     }
 
+    [Theory]
+    [InlineData("second")]
+    [InlineData("own")]
+    public async Task A_machine_that_was_rolled_back_names_the_version_with_its_lost_edits(string holder)
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder);
+        if (holder == "second")
+            await _scene.AddStorageAsync(hub);
+        await MergeAndPruneAsync(hub);
+        await hub.Daemon!.TerminateAsync();
+        Shell.Run("cd \"$1\"; tar --format=posix -cf snapshot.tar canon -C .. state", hub.At(""));
+        ClusterMachine.Run("sqlite3", hub.At("canon", "all.db"), "DELETE FROM games WHERE id = '2'");
+        await hub.StartAsync();
+        await UntilMergedAsync(hub, Kept - 1);
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+        Assert.DoesNotContain("rolled back", (await hub.RunAsync("findings")).Output, StringComparison.Ordinal);
+
+        await hub.Daemon!.TerminateAsync();
+        Shell.Run(
+            "cd \"$1\"; rm -r canon/all.db ../state; tar -xf snapshot.tar canon; tar -xf snapshot.tar -C .. state",
+            hub.At("")
+        );
+        await hub.StartAsync();
+
+        await UntilMergedAsync(hub, Kept);
+        Assert.Contains(
+            "was rolled back with this machine",
+            (await hub.RunAsync("findings")).Output,
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public async Task Waiting_for_the_copies_of_a_damaged_database_fails()
     {

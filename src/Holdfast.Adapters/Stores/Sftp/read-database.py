@@ -191,6 +191,11 @@ def send_beside_log(file):
     length = sum(found[1] for found in before if found)
     if is_reopened and length <= QUICKLY_COPIED and find_room(length) and not try_mended(file, False, 1):
         return
+    # It can be locked only while its application has it open, which may be for moments.
+    for _ in range(1000 if is_reopened else 0):
+        if is_locked(file, 0x40000000, 512) is not False:
+            break
+        time.sleep(0.001)
     before = seen()
     if not (before[1] and before[3]):
         if before[1] or size(path + b"-journal"):

@@ -6,6 +6,7 @@ using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
@@ -23,6 +24,8 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     private readonly SemaphoreSlim _comparing = new(1, 1);
     private readonly ConcurrentDictionary<string, DateTimeOffset> _began = new(StringComparer.Ordinal);
 
+    private readonly Dictionary<string, RollbackCheck?> _rollbacks = config.Jobs.ToDictionary(job => job.Name, job => RollbackCheck.Begin(config, job, time), StringComparer.Ordinal);
+
     /// <summary>Finds the data of other nodes of which no local store has a copy; null outside of a cluster.</summary>
     public IAbsentCopies? Cluster { get; init; }
 
@@ -39,6 +42,11 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
         var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
+        if (recovery is not null && !isRecovered && await FindRolledBackAsync(run.Job, cancellation) is { Count: > 0 } rolledBack)
+        {
+            recovery.Notices.AddRange(rolledBack);
+            search = BeginSearch(run.Job, _rollbacks[run.Job.Name]!.LastRan);
+        }
         while (true)
         {
             // A database that was fetched stays, even if this run gets no further.
@@ -116,6 +124,13 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var findings = new MergeSummary(notices).MergedFindings.Select(one => one with { Store = to.Facts.Name }).DistinctBy(one => one.Path).ToList();
         var scope = Scope.Of(findings.Select(one => new ScopeItem(one.Path, false)));
         await state.Findings.ReplaceAsync(job.Name, to.Facts.Name, scope, findings, time.GetUtcNow(), cancellation);
+    }
+
+    // Merging does not depend on the registry. The next run asks again.
+    private async Task<List<MergeReport>> FindRolledBackAsync(JobConfig job, CancellationToken cancellation)
+    {
+        try { return _rollbacks.GetValueOrDefault(job.Name) is { } check ? await check.RunAsync(Cluster!, cancellation) : []; }
+        catch (RegistryException) { return []; }
     }
 
     private MergedRecovery? RecoveryOf(JobRun run, IStore to, MergeRecord? last) =>

@@ -38,6 +38,9 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     // Files that were written just before a command are in reports that come so much later.
     private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(4);
 
+    // Nodes that have just started report within this time.
+    private static readonly TimeSpan FirstReports = TimeSpan.FromSeconds(10);
+
     // A set that never gets complete must not keep a command for ever.
     private static readonly TimeSpan LongestMaking = TimeSpan.FromMinutes(2);
 
@@ -108,6 +111,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             progress.TotalOperations = SetRules.ReceiversOf(known, delivery).Count();
             var passed = time.GetElapsedTime(started);
             var isComing = passed < LongestMaking + options.Quiet && known.Sets.Any(set => set.Report.Share == delivery.Share && set.IsPresent && IsAwaited(set));
+            isComing |= passed < FirstReports && delivery.Set is null && !known.Sets.Any(set => set.Report.Share == delivery.Share);
             // A node reports the files of changed filters a moment after it has learned of them.
             bool IsAwaited(KnownSet set) => delivery.OffersAmong(known.Sets).FirstOrDefault(offer => offer.Node.Id == set.Node.Id) is not { } offer
                 || SetRules.IsComing(offer, delivery, options.Quiet) || offer.Silence + ReportDelay > passed;

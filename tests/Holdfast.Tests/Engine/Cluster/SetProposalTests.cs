@@ -81,6 +81,23 @@ public sealed class SetProposalTests
     }
 
     [Theory]
+    [InlineData("20270103-100000-ff", RunReasons.NotRestored)]
+    [InlineData("20270103-120000-00", RunReasons.None)]
+    public void After_the_loss_of_the_registry_an_older_set_needs_approval(string id, RunReasons guard)
+    {
+        Offer("a", File("hex", 50));
+        var offer = _offers["a"];
+        _received = offer.Report.Set! with { Id = "20270103-110000-88" };
+        _delivery = _delivery with { FileQuiet = null };
+        _offers["a"] = offer with
+        {
+            Report = offer.Report with { Selection = null, Quiet = Quiet, Set = _received with { Id = id } },
+        };
+
+        Assert.Equal(guard, Propose()!.Guard);
+    }
+
+    [Theory]
     [InlineData("damaged", RunReasons.DamagedSet)]
     [InlineData("shrunk", RunReasons.MaxDelete)]
     [InlineData("deleted", RunReasons.MaxDelete)]

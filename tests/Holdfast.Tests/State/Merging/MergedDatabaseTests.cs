@@ -692,6 +692,39 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(merged, _lab.Content());
     }
 
+    [Fact]
+    public void A_source_that_is_emptied_and_uses_a_key_again_leaves_the_merged_game()
+    {
+        Source("a.db", GameOf("first", 10, "hex"));
+        _lab.Merge();
+        var merged = _lab.Content();
+
+        Source(
+            "a.db",
+            "DROP TABLE moves; DROP TABLE games;" + GameOf("second", 12, "hex") + "UPDATE games SET checked = 'first'"
+        );
+        _lab.Merge();
+
+        Assert.Matches("1: another game was merged with its key", Assert.Single(_lab.Rejected));
+        Assert.Equal(merged, _lab.Content());
+    }
+
+    [Fact]
+    public void A_cleanup_in_batches_leaves_the_merged_game_whole()
+    {
+        Source("a.db", GameOf("first", 10, "hex"));
+        _lab.Merge();
+
+        Source("a.db", "DELETE FROM moves WHERE move IN (SELECT move FROM moves LIMIT 6)");
+        _lab.Merge();
+        Assert.Matches("1: it has lost its first rows in moves", Assert.Single(_lab.Rejected));
+        Source("a.db", "DELETE FROM moves; DELETE FROM games");
+        _lab.Merge();
+
+        Assert.Empty(_lab.Rejected);
+        Assert.Equal(["10"], Query("SELECT count(*) FROM moves"));
+    }
+
     [Theory]
     [InlineData("", true)]
     [InlineData("2027-01-03 10:00:00", false)]
