@@ -160,13 +160,16 @@ public sealed class LocalDatabaseTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, true)]
-    [InlineData(DatabaseFiles.LogFormat, false)]
-    public async Task A_database_with_a_journal_that_changes_while_it_is_read_is_copied_at_the_next_try(byte format, bool isCopied)
+    [InlineData(1, 1 << 20, true)]
+    [InlineData(1, 2 * DatabaseFiles.SmallBytes, true)]
+    [InlineData(DatabaseFiles.LogFormat, 1 << 20, true)]
+    [InlineData(DatabaseFiles.LogFormat, 2 * DatabaseFiles.SmallBytes, false)]
+    public async Task A_database_that_changes_while_it_is_read_is_copied_at_the_next_try_unless_it_is_large_and_has_a_log(byte format, long size, bool isCopied)
     {
         var content = Database.ToArray();
         content[DatabaseFiles.FormatAt] = format;
         Write("game", content);
+        await using (var file = File.OpenWrite(Path.Combine(_directory.Path, "game"))) file.SetLength(size);
         await using var store = Open();
         await using (var reader = await store.OpenReadAsync((await store.StatAsync(TreePath.From("game"), Cancellation))!, Cancellation))
         {
@@ -174,7 +177,8 @@ public sealed class LocalDatabaseTests : IDisposable
             Assert.NotEqual(reader.Entry.Mtime, (await reader.StatAsync(Cancellation)).Mtime);
         }
 
-        Assert.Equal(isCopied ? FakeCapture.Content : content, await ReadAsync(store, "game"));
+        await using var again = await store.OpenReadAsync((await store.StatAsync(TreePath.From("game"), Cancellation))!, Cancellation);
+        Assert.Equal(isCopied ? FakeCapture.Content.Length : size, again.Entry.Size);
     }
 
     [Theory]
