@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Text;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
@@ -26,7 +24,7 @@ public sealed class DatabaseMerger : IDisposable
     private readonly MergeTargets _targets;
     private readonly FormerTargets _former;
     private readonly List<Reference> _links = [];
-    private HashSet<long>? _origins;
+    private readonly SourceOrigins _origins;
     private MergedVersion? _later;
     private long _allocated = GC.GetTotalAllocatedBytes();
 
@@ -44,6 +42,7 @@ public sealed class DatabaseMerger : IDisposable
         ArgumentNullException.ThrowIfNull(places);
         (_rule, _places, _isPlan, _newId, _beat) = (rule, places, isPlan, newId, beat);
         _notes = MergeNotes.Open(places);
+        _origins = new SourceOrigins(places.Source, _notes.ReadReplacements());
         _targets = new MergeTargets(rule, places, isPlan, newId)
         {
             AddKey = _notes.AddKey,
@@ -88,12 +87,12 @@ public sealed class DatabaseMerger : IDisposable
         ];
         if (!_isPlan && gone.Count > 0)
             _notes.Remove(gone);
-        _origins = [.. known.Select(one => one.Path).Except(gone).Concat(paths).Except(deleted ?? []).Select(OriginOf)];
+        _origins.Begin(known.Select(one => one.Path).Except(gone).Concat(paths).Except(deleted ?? []));
     }
 
     /// <summary>
-    /// Learns the foreign keys of a database. Some versions of a schema lack those that others declare, so all
-    /// databases are looked at before the first one is merged.
+    /// Learns the foreign keys of a database, and whether it has replaced another. Some versions of a schema lack keys
+    /// that others declare, so all databases are looked at before the first one is merged.
     /// </summary>
     /// <returns>
     /// A number that grows with the version of its schema. The newest is to be merged first: it shapes new merged
@@ -110,7 +109,10 @@ public sealed class DatabaseMerger : IDisposable
             return 0;
         try
         {
-            var (links, newness) = SourceDatabase.Survey(source, _rule, _places.FileSystem);
+            GameKey[] ends = [.. ((GameKey?[])[note?.Oldest, note?.Newest]).OfType<GameKey>()];
+            var (links, newness, lacksAll) = SourceDatabase.Survey(source, _rule, _places.FileSystem, ends);
+            if (ends.Length > 1 && lacksAll)
+                NoteReplacement(_origins.Of(source.Path));
             _links.AddRange(
                 links
                     .Where(link =>
@@ -184,8 +186,12 @@ public sealed class DatabaseMerger : IDisposable
     private SourceNote? FindNote(MergeSource source) =>
         _hasNotes && !source.IsEarlier ? _notes.Find(source.Path) : null;
 
-    private long OriginOf(TreePath path) =>
-        (long)(XxHash3.HashToUInt64([.. Encoding.UTF8.GetBytes(_places.Source), 0, .. path.Bytes]) | 1);
+    private void NoteReplacement(long origin)
+    {
+        var times = _origins.Replace(origin);
+        if (!_isPlan)
+            _notes.SaveReplacements(origin, times);
+    }
 
     // What refused a game may have been corrected in the merged database, so it is tried again.
     private bool IsSettled(MergeSource source, SourceNote? note) =>
@@ -208,8 +214,7 @@ public sealed class DatabaseMerger : IDisposable
                 _rule,
                 _places.FileSystem,
                 _links,
-                OriginOf(source.Path),
-                origin => origin != 0 && _origins?.Contains(origin) != false
+                _origins
             );
             if (database is null)
                 return Save(source, new SourceNote(source.Stamp) { IsOther = true, IsCompared = true }, null);
@@ -318,6 +323,7 @@ public sealed class DatabaseMerger : IDisposable
             Compared = isComplete ? Time.GetUtcNow() : last!.Compared,
             IsCompared = isComplete || (!isScanned && last!.IsCompared),
             Newest = latest,
+            Oldest = database.FindOldestKey(),
             Progress = progress,
             Targets = [.. merger.Targets],
             Duplicates = merger.Duplicates.Count,

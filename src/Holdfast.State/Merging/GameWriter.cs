@@ -153,9 +153,7 @@ internal sealed class GameWriter(Connection connection, ColumnMap map)
     /// <summary>A table of the application that refers to one of some rows of a merged game; null if none does.</summary>
     public string? FindReferrer(Game ours, IEnumerable<(int Table, int Row)> rows)
     {
-        var links = map
-            .Target.LeftOut.SelectMany(map.Target.LinksFrom)
-            .ToLookup(link => map.Target.IndexOf(link.Table));
+        var links = map.Target.LinksOfLeftOut.ToLookup(link => map.Target.IndexOf(link.Table));
         foreach (var (table, row) in rows)
         {
             var member = map.Target.Tables[table];

@@ -4,8 +4,8 @@ using Holdfast.State.Sqlite;
 
 namespace Holdfast.State.Merging;
 
-/// <summary>What was merged under a key. Databases are named by the hashes of their paths; 0 is none.</summary>
-/// <param name="First">The database that had the game first.</param>
+/// <summary>What was merged under a key. Databases are named by <see cref="SourceOrigins"/>; 0 is none.</summary>
+/// <param name="First">The incarnation that had the game first. In others it is a duplicate.</param>
 /// <param name="Origin">The database that the merged recording came from.</param>
 /// <param name="Hash">The hash of that recording; null for a game that was there before the ledger.</param>
 /// <param name="Size">The size of that recording.</param>
@@ -281,7 +281,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     }
 
     /// <summary>Enters new games of a source.</summary>
-    public void Add(List<Game> games, long origin, Arena arena)
+    public void Add(List<Game> games, long first, long origin, Arena arena)
     {
         Writes++;
         var last = LastNumber;
@@ -295,7 +295,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         {
             ReadOnlySpan<long> numbers =
             [
-                origin,
+                first,
                 origin,
                 game.Hash,
                 game.Size.Longest,

@@ -21,6 +21,9 @@ internal sealed record SourceNote(string Stamp)
     /// <summary>Its newest game. A database that has it is still the same one.</summary>
     public GameKey? Newest { get; init; }
 
+    /// <summary>Its oldest game. A database that has neither of the two has replaced it.</summary>
+    public GameKey? Oldest { get; init; }
+
     /// <summary>Saved with the note, and read by <see cref="MergeNotes.FindProgress"/>.</summary>
     public SourceProgress? Progress { get; init; }
 
@@ -71,7 +74,7 @@ internal sealed class MergeNotes : IDisposable
     /// <summary>Stands for the merged database of a deleted game that is in no ledger any more.</summary>
     public const string NoTarget = "";
 
-    private const long Version = 5;
+    private const long Version = 6;
     private const int MaxPendingKeys = 1 << 18;
 
     private const string Schema = """
@@ -108,7 +111,12 @@ internal sealed class MergeNotes : IDisposable
         UPDATE target SET stamp = '';
         """;
 
-    private static readonly string[] Migrations = [Schema, Version2, Version3, Version4, Version5];
+    private const string Version6 = """
+        ALTER TABLE source ADD oldest TEXT;
+        CREATE TABLE replaced (origin INTEGER PRIMARY KEY, times INTEGER NOT NULL) STRICT;
+        """;
+
+    private static readonly string[] Migrations = [Schema, Version2, Version3, Version4, Version5, Version6];
     private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
     private readonly Connection _connection;
     private readonly List<long> _keys = [];
@@ -161,6 +169,18 @@ internal sealed class MergeNotes : IDisposable
         transaction.Commit();
     }
 
+    /// <summary>For each of the <see cref="SourceOrigins"/> whose database was replaced, how often.</summary>
+    public Dictionary<long, int> ReadReplacements()
+    {
+        var times = new Dictionary<long, int>();
+        for (var rows = _connection.Prepare("SELECT origin, times FROM replaced"); rows.Step(); )
+            times[rows.Int64(0)] = (int)rows.Int64(1);
+        return times;
+    }
+
+    public void SaveReplacements(long origin, int times) =>
+        _connection.Prepare("REPLACE INTO replaced VALUES (?1, ?2)").Bind(1, origin).Bind(2, (long)times).Run();
+
     public long CountGames() => _connection.Scalar("SELECT count(*) FROM game");
 
     /// <summary>Begins anew, with some deleted games. The keys of merged games stay unless the rule has changed.</summary>
@@ -198,7 +218,7 @@ internal sealed class MergeNotes : IDisposable
     {
         var row = Of(
             path,
-            "SELECT stamp, is_other, compared, is_compared, newest, targets, duplicates FROM source WHERE path = ?1"
+            "SELECT stamp, is_other, compared, is_compared, newest, targets, duplicates, oldest FROM source WHERE path = ?1"
         );
         if (!row.Step())
             return null;
@@ -217,6 +237,7 @@ internal sealed class MergeNotes : IDisposable
             Compared = DateTimeOffset.FromUnixTimeSeconds(row.Int64(2)),
             IsCompared = row.Int64(3) != 0,
             Newest = row.TextOrNull(4) is { } newest ? new GameKey("", newest) : null,
+            Oldest = row.TextOrNull(7) is { } oldest ? new GameKey("", oldest) : null,
             Targets = row.Text(5).Split('/', StringSplitOptions.RemoveEmptyEntries),
             Duplicates = row.Int64(6),
             Rejected = rejected,
@@ -261,7 +282,7 @@ internal sealed class MergeNotes : IDisposable
     {
         using var transaction = _connection.Begin();
         Delete(path);
-        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")
+        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
             .Bind(2, store)
             .Bind(3, note.Stamp)
             .Bind(4, note.IsOther ? 1L : 0L)
@@ -270,6 +291,7 @@ internal sealed class MergeNotes : IDisposable
             .Bind(7, note.Newest?.Stored)
             .Bind(8, string.Join('/', note.Targets))
             .Bind(9, note.Duplicates)
+            .Bind(10, note.Oldest?.Stored)
             .Run();
         if (note.Progress is { } progress)
             Of(path, "REPLACE INTO progress VALUES (?1, ?2, ?3, ?4)")

@@ -307,7 +307,7 @@ internal sealed class MergedDatabase
             SharedRows.RestoreFor(added);
             writer.Insert(added);
             _arena.Clear();
-            _ledger.Add(added, _source.Origin, _arena);
+            _ledger.Add(added, _source.Incarnation, _source.Origin, _arena);
             foreach (var game in added.Where(game => game.Former is not null))
                 Record(game, Succeed(game.Former!, game), isBase: false);
             CheckGenerated(added, isNew: true);
@@ -323,7 +323,7 @@ internal sealed class MergedDatabase
         if (_history.Removed.Contains((long)game.Key.Hash) || (_hasEarlierGames && _history.Earlier!.HasMerged(game)))
         {
             HasNewRemovals = true;
-            Record(game, new LedgerEntry(_source.Origin, 0, null, default), isBase: false);
+            Record(game, new LedgerEntry(_source.Incarnation, 0, null, default), isBase: false);
         }
         else if (!game.IsAccepted)
         {
@@ -348,23 +348,24 @@ internal sealed class MergedDatabase
     )
     {
         // A database that was renamed takes the place of its former self.
-        var next = _source.Exists(entry.First) ? entry : entry with { First = _source.Origin };
-        game.IsDuplicate = next.First != _source.Origin;
+        var next =
+            _source.IsEarlier || _source.Origins.IsCurrent(entry.First)
+                ? entry
+                : entry with
+                {
+                    First = _source.Incarnation,
+                };
+        game.IsDuplicate = !SourceOrigins.IsIncarnation(next.First, _source.Origin);
         game.IsMerged = !game.IsDuplicate;
         var differs = isPresent && entry.Hash != game.Hash;
         var hasChanged = entry.Hash != game.Hash || (isPresent && entry.Origin == _source.Origin && HasNewNull(game));
         if (hasChanged && FindSuccession(game, entry) is { } succession)
         {
             var merged = _ledger.ReadFingerprint(game.Key);
-            var likeness = merged is null ? Likeness.Same : ReusedKey.Compare(game, _source.Tree, merged);
-            var isEdit = succession == Succession.Correction && _history.WasEdited && !entry.IsDoubted;
-            if (likeness == Likeness.Other || (likeness == Likeness.Unproven && !isEdit))
+            if (merged is not null && ReusedKey.IsOtherGame(game, _source.Tree, merged))
             {
                 game.IsMerged = false;
                 game.End(game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded, Reused);
-                // A later edit of the source says nothing about this game.
-                if (likeness == Likeness.Unproven && succession == Succession.Correction && !entry.IsDoubted)
-                    Record(game, entry with { IsDoubted = true }, isBase: false);
                 return;
             }
             if (isPresent)
@@ -380,7 +381,7 @@ internal sealed class MergedDatabase
         }
         next =
             differs ? next.WithOther(game.Hash)
-            : isPresent && !_source.Exists(entry.Origin) ? next with { Origin = _source.Origin }
+            : isPresent && !HasOrigin(entry) ? next with { Origin = _source.Origin }
             : entry.Origin == _source.Origin && !_source.IsEarlier
                 ? next with
                 {
@@ -422,10 +423,20 @@ internal sealed class MergedDatabase
         var order = _source.IsEarlier ? game.Size.Longest.CompareTo(entry.Size.Longest) : game.Size.Compare(entry.Size);
         if (order != 0 || _source.IsEarlier)
             return order > 0 ? Succession.Replacement : Succession.Lesser;
-        return !_source.Exists(entry.Origin) ? Succession.Replacement
-            : _source.Exists(_source.Origin) ? Succession.Rival
+        return !HasOrigin(entry) ? Succession.Replacement
+            : _source.Origins.Exists(_source.Origin) ? Succession.Rival
             : Succession.Lesser;
     }
+
+    // Whether the database that a game was merged from still exists. After a rotation, another one has its path.
+    private bool HasOrigin(LedgerEntry entry) =>
+        _source.Origins.Exists(entry.Origin)
+        && (
+            entry.Origin == _source.Origin
+            || _source.IsEarlier
+            || !SourceOrigins.IsIncarnation(entry.First, entry.Origin)
+            || _source.Origins.IsCurrent(entry.First)
+        );
 
     // An older copy lacks games that came after this one. A source that only deletes its oldest games does not.
     private bool MayBeOutdated(Game game, LedgerEntry entry)

@@ -1,16 +1,5 @@
 namespace Holdfast.State.Merging;
 
-/// <summary>Whether a recording is of the merged game with its key.</summary>
-internal enum Likeness
-{
-    Same,
-
-    /// <summary>Nothing that could identify the game is the same. Only an edit of its source makes it a correction.</summary>
-    Unproven,
-
-    Other,
-}
-
 /// <summary>Tells another game with the same key from another state or recording of the merged one.</summary>
 internal static class ReusedKey
 {
@@ -23,15 +12,15 @@ internal static class ReusedKey
     /// <summary>
     /// A correction changes some rows, or one kind of value. Another game has mostly other values in a varied column,
     /// differs in a second table too, and shares no column of varied text, such as the moves, with the merged one.
+    /// One table is enough if nothing that could identify the game is the same.
     /// </summary>
-    public static Likeness Compare(
+    public static bool IsOtherGame(
         Game game,
         TableTree tree,
         List<(string Table, string[] Columns, List<uint[]> Rows)> merged
     )
     {
         var (differing, isVaried, isRewritten, hasProof) = (new HashSet<int>(), false, false, false);
-        var isResized = false;
         foreach (var (name, columns, rows) in merged)
         {
             if (tree.IndexOf(name) is not (>= 0 and var at) || at >= tree.Members)
@@ -53,9 +42,8 @@ internal static class ReusedKey
                 var variety = Math.Min(ValuesOf(rows, i, []).Count, ValuesOf(theirs, i, []).Count);
                 var isMostlyUnique = variety * 2 > Math.Min(rows.Count, theirs.Count);
                 if (isSameText && variety >= MinVariety && isMostlyUnique)
-                    return Likeness.Same;
+                    return false;
                 isRewritten |= isDifferent && variety >= Distinctive;
-                isResized |= isDifferent && variety >= Distinctive && rows.Count != theirs.Count;
                 hasProof |=
                     at == 0
                         ? place != tree.Key && common > 0 && IsTimeOrId(game.Row(0, 0)[place])
@@ -65,10 +53,7 @@ internal static class ReusedKey
                 isVaried |= isDifferent && variety >= MinVariety;
             }
         }
-        // An edit that rewrites a column keeps the rows.
-        return (isVaried && differing.Count > 1) || (isResized && !hasProof) ? Likeness.Other
-            : isRewritten && !hasProof ? Likeness.Unproven
-            : Likeness.Same;
+        return (isVaried && differing.Count > 1) || (isRewritten && !hasProof);
     }
 
     private static bool IsTimeOrId(SqlValue value) =>

@@ -57,8 +57,10 @@ internal sealed partial class SourceDatabase : IDisposable
     /// <summary>Its name in the ledgers of merged databases.</summary>
     public long Origin { get; private init; }
 
-    /// <summary>Tells whether a database with an <see cref="Origin"/> still exists.</summary>
-    public Func<long, bool> Exists { get; private init; } = _ => true;
+    /// <summary>The name under which it counts the games that it had first.</summary>
+    public long Incarnation => IsEarlier ? SourceOrigins.Former(Origin) : Origins.Current(Origin);
+
+    public required SourceOrigins Origins { get; init; }
 
     public bool IsEarlier => _source.IsEarlier;
 
@@ -107,8 +109,7 @@ internal sealed partial class SourceDatabase : IDisposable
         MergeRule rule,
         string? fileSystem,
         IEnumerable<Reference> known,
-        long origin,
-        Func<long, bool> exists
+        SourceOrigins origins
     )
     {
         var connection = Connect(source, fileSystem);
@@ -119,7 +120,11 @@ internal sealed partial class SourceDatabase : IDisposable
                 "PRAGMA temp.cache_size = -8192; PRAGMA temp.journal_mode = OFF; PRAGMA main.cache_size = -4096"
             );
             return opened = ReadTree(connection, source, rule, known) is { } tree
-                ? new SourceDatabase(connection, tree, source, rule) { Origin = origin, Exists = exists }
+                ? new SourceDatabase(connection, tree, source, rule)
+                {
+                    Origin = origins.Of(source.Path),
+                    Origins = origins,
+                }
                 : null;
         }
         finally
@@ -129,21 +134,30 @@ internal sealed partial class SourceDatabase : IDisposable
         }
     }
 
-    /// <summary>The references in a database, and a number that grows with the version of its schema.</summary>
-    public static (IReadOnlyList<Reference> Links, long Newness) Survey(
+    /// <summary>
+    /// The references in a database, a number that grows with the version of its schema, and whether it has none of
+    /// some games.
+    /// </summary>
+    public static (IReadOnlyList<Reference> Links, long Newness, bool LacksAll) Survey(
         MergeSource source,
         MergeRule rule,
-        string? fileSystem
+        string? fileSystem,
+        IEnumerable<GameKey> games
     )
     {
         using var connection = Connect(source, fileSystem);
-        return ReadTree(connection, source, rule, []) is { } tree
-            ? (
-                [.. tree.Links],
-                (connection.Scalar("PRAGMA main.user_version") << 24)
-                    + tree.Tables.Sum(table => table.Shape.Columns.Count)
-            )
-            : ([], 0);
+        if (ReadTree(connection, source, rule, []) is not { } tree)
+            return ([], 0, true);
+        var (version, arena) = (connection.Scalar("PRAGMA main.user_version"), new Arena());
+        var newness = (version << 24) + tree.Tables.Sum(table => table.Shape.Columns.Count);
+        return ([.. tree.Links], newness, !games.Any(Has));
+
+        bool Has(GameKey key)
+        {
+            var row = connection.Prepare($"SELECT 1 FROM {tree.Root.Quoted} WHERE {tree.KeyName} = ?1");
+            key.ToValue(arena).Bind(row, 1);
+            return row.First() != 0;
+        }
     }
 
     public static List<SqlValue[]> ReadRows(Connection connection, TableShape table, Arena arena)
@@ -299,12 +313,19 @@ internal sealed partial class SourceDatabase : IDisposable
     }
 
     /// <summary>The key of the game with a number, or of the newest one; null for none.</summary>
-    public GameKey? FindKey(long? number = null)
-    {
-        var order =
+    public GameKey? FindKey(long? number = null) =>
+        FindFirstKey(
             Tree.Root.RowId is not { } name ? ""
             : number is null ? $"ORDER BY {name} DESC"
-            : Invariant($"AND {name} = {number}");
+            : Invariant($"AND {name} = {number}")
+        );
+
+    /// <summary>The key of the oldest game; null for none.</summary>
+    public GameKey? FindOldestKey() =>
+        FindFirstKey(Tree.Root.RowId is { } name ? $"ORDER BY {name}" : $"ORDER BY {Tree.KeyName} DESC");
+
+    private GameKey? FindFirstKey(string order)
+    {
         var row = _connection.Prepare(
             $"SELECT {Tree.KeyName} FROM {Tree.Root.Quoted} WHERE +{Tree.KeyName} IS NOT NULL {order} LIMIT 1"
         );

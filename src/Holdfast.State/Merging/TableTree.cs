@@ -114,6 +114,13 @@ internal sealed partial class TableTree
     /// <summary>The references of a table, also those to tables that are left out.</summary>
     public IEnumerable<Reference> LinksFrom(TableShape table) => _links.Where(link => link.From == table.Name);
 
+    /// <summary>The references of the tables that are left out: their foreign keys, and columns named like the key.</summary>
+    public IEnumerable<Reference> LinksOfLeftOut =>
+        LeftOut
+            .Where(table => table.RootPage > 0)
+            .SelectMany(table => LinksFrom(table).Append(LinkByName(table, false) ?? LinkByName(table, true)))
+            .OfType<Reference>();
+
     /// <summary>Whether a table names the game of its rows by the key, in one column.</summary>
     public bool HasKeyColumn(MergedTable table) =>
         table is { Parent: 0, Link.Referenced: [var column] } && Root.IndexOf(column) == Key;

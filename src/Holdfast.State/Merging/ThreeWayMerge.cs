@@ -206,7 +206,8 @@ internal sealed class ThreeWayMerge
             if (isCorrected && table.Theirs.Count < table.Base.Count && table.InTheirs[^1] < 0)
                 Shortened ??= _map.Target.Tables[at].Shape.Name;
             var first = table.InTheirs.TakeWhile(theirs => theirs < 0).Count();
-            if (isCorrected && first > 1 && first + table.Theirs.Count == table.Base.Count)
+            var isRestSame = !Changes.Exists(change => change.Table == at);
+            if (isCorrected && first > (isRestSame ? 0 : 1) && first + table.Theirs.Count == table.Base.Count)
                 PartlyCleaned ??= _map.Target.Tables[at].Shape.Name;
             if (isLostEdited)
                 LosesEdit ??= _map.Target.Tables[at].Shape.Name;

@@ -338,7 +338,8 @@ internal sealed partial class MergeRun(
         files.RemoveAll(file => MergeRecord.IsExcludedCopy(_job, MergeRecord.PathIn(copy.Directory, file.Path)));
         foreach (var finding in unlisted)
             _balance.Wait(MergeRecord.PathIn(copy.Directory, finding.Path), isCopy: true, null, finding.Message);
-        foreach (var file in files)
+        // After a rotation, the new database shows that the renamed one has no duplicates.
+        foreach (var file in files.OrderByDescending(file => file.Mtime))
         {
             var path = MergeRecord.PathIn(copy.Directory, file.Path);
             if (_balance.HasNewer(path, copy.Directory, file.Mtime) || _balance.TryKeep(path, copy.Directory, file))

@@ -66,7 +66,8 @@ internal sealed class MergeFixture : IDisposable
         var names = Directory.GetFiles(From("")).Select(file => Path.GetFileName(file)!).Where(name => !name.EndsWith("-wal", StringComparison.Ordinal) && !name.EndsWith("-shm", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         var sources = (order?.Invoke(names) ?? names).Select(Source).ToList();
         merger.Begin(sources.Select(source => source.Path).ToHashSet(), Deleted.Select(TreePath.From));
-        foreach (var source in sources.OrderByDescending(merger.Learn).ToList()) Results[source.Path.ToString()] = merger.Merge(source);
+        var newness = sources.ToDictionary(source => source.Path, merger.Learn);
+        foreach (var source in sources.OrderByDescending(source => newness[source.Path])) Results[source.Path.ToString()] = merger.Merge(source);
         var states = merger.Finish();
         Rows = states.Where(one => one.Rows is not null).ToDictionary(one => one.Name, one => one.Rows!.Value);
         EverMerged = merger.CountEverMerged();

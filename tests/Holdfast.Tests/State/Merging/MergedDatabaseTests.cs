@@ -709,13 +709,15 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(merged, _lab.Content());
     }
 
-    [Fact]
-    public void A_cleanup_in_batches_leaves_the_merged_game_whole()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(6)]
+    public void A_cleanup_in_batches_leaves_the_merged_game_whole(int batch)
     {
         Source("a.db", GameOf("first", 10, "hex"));
         _lab.Merge();
 
-        Source("a.db", "DELETE FROM moves WHERE move IN (SELECT move FROM moves LIMIT 6)");
+        Source("a.db", $"DELETE FROM moves WHERE n <= {batch}");
         _lab.Merge();
         Assert.Matches("1: it has lost its first rows in moves", Assert.Single(_lab.Rejected));
         Source("a.db", "DELETE FROM moves; DELETE FROM games");
@@ -744,15 +746,81 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal([isOther ? "first" : "secon"], Query("SELECT DISTINCT substr(move, 1, 5) FROM moves"));
     }
 
-    [Fact]
-    public void Moves_that_are_all_rewritten_in_place_are_a_correction()
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("2027-01-03 10:00:00", 1)]
+    public void Moves_that_are_all_rewritten_in_place_are_a_correction_if_the_game_keeps_a_time(
+        string time,
+        int corrected
+    )
     {
-        Source("a.db", GameOf("first", 10, "hex"));
+        Source("a.db", GameOf("first", 10, "hex") + $"UPDATE games SET checked = '{time}'");
         _lab.Merge();
 
         Source("a.db", "UPDATE moves SET move = upper(move)");
 
-        Assert.Equal((1, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+        Assert.Equal((corrected, 1 - corrected), (_lab.Merge().Replaced, _lab.Rejected.Count));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Games_of_a_database_that_is_rotated_by_renaming_are_no_duplicates(bool isSeenAtOnce)
+    {
+        Source("live.db", TwoGames);
+        _lab.Merge();
+
+        File.Move(_lab.From("live.db"), _lab.To("away"));
+        Source("live.db", $"{Schema} INSERT INTO games (game_id) VALUES ('3')");
+        if (!isSeenAtOnce)
+            _lab.Merge();
+        File.Move(_lab.To("away"), _lab.From("0.db"));
+        Assert.Equal(0, _lab.Merge().Duplicates);
+        File.Move(_lab.From("0.db"), _lab.From("1.db"));
+        File.Move(_lab.From("live.db"), _lab.From("0.db"));
+        Source("live.db", $"{Schema} INSERT INTO games (game_id) VALUES ('4')");
+        Assert.Equal(0, _lab.Merge().Duplicates);
+        Source("1.db", "UPDATE moves SET move = 'z' WHERE n = 2");
+        File.Copy(_lab.From("0.db"), _lab.From("copy.db"));
+
+        var result = _lab.Merge();
+
+        Assert.Equal((1, 1), (result.Replaced, result.Duplicates));
+        Assert.Equal(["a", "z", "c"], Query("SELECT move FROM moves ORDER BY game_id, n"));
+    }
+
+    [Fact]
+    public void A_change_just_before_a_rotation_arrives_from_the_renamed_database()
+    {
+        Source("live.db", TwoGames);
+        _lab.Merge();
+
+        Source("live.db", "UPDATE games SET checked = 'won' WHERE game_id = '2'");
+        File.Move(_lab.From("live.db"), _lab.From("0.db"));
+        Source("live.db", $"{Schema} INSERT INTO games (game_id) VALUES ('3')");
+        _lab.Merge();
+
+        Assert.Empty(_lab.Rejected);
+        Assert.Equal(["pending", "won", "pending"], Query("SELECT checked FROM games ORDER BY game_id"));
+    }
+
+    [Fact]
+    public void A_game_stays_with_the_rows_of_the_application_that_have_its_key()
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        MergeFixture.Execute(
+            _lab.To("hex.db"),
+            "CREATE TABLE marks (game_id, mark); INSERT INTO marks VALUES ('1', 'good')"
+        );
+
+        Source("a.db", "UPDATE games SET board = 'square'");
+        _lab.Merge();
+
+        Assert.Matches("1: it belongs into another merged database", Assert.Single(_lab.Rejected));
+        Assert.Equal(["1"], _lab.Query("hex.db", "SELECT game_id FROM games"));
+        Assert.Equal(["2"], _lab.Query("square.db", "SELECT game_id FROM games"));
     }
 
     [Theory]
