@@ -80,8 +80,8 @@ public sealed record MergeReport
     /// <summary>A foreign key of the merged database that leads nowhere; null for none.</summary>
     public string? BrokenReference { get; init; }
 
-    /// <summary>Whether no row of the database has ever gone to a merged one.</summary>
-    public bool IsUnmerged { get; init; }
+    /// <summary>Whether the condition accepts none of the newer half of the rows of the database.</summary>
+    public bool IsExcluded { get; init; }
 
     /// <summary>Whether the file has nothing to merge.</summary>
     public bool IsOther { get; init; }
@@ -132,7 +132,7 @@ public sealed record MergeReport
             json.WriteNumber("displaced", Displaced);
             json.WriteNumber("doubtful", Doubtful);
             if (IsOther) json.WriteBoolean("other", true);
-            if (IsUnmerged) json.WriteBoolean("unmerged", true);
+            if (IsExcluded) json.WriteBoolean("excluded", true);
             if (IsContinued) json.WriteBoolean("continued", true);
             if (Generation is not null) json.WriteString("generation", Generation);
             json.WriteStartArray("left_out");
@@ -187,7 +187,7 @@ public sealed record MergeReport
                 Displaced = root.GetProperty("displaced").GetInt64(),
                 Doubtful = root.GetProperty("doubtful").GetInt64(),
                 IsOther = root.TryGetProperty("other", out _),
-                IsUnmerged = root.TryGetProperty("unmerged", out _),
+                IsExcluded = root.TryGetProperty("excluded", out _),
                 IsContinued = root.TryGetProperty("continued", out _),
                 Generation = Text("generation"),
                 LeftOut =

@@ -15,7 +15,6 @@ public sealed class MergeSite : IDisposable
 {
     private const int HeaderBytes = 16;
     private static readonly RestartingCalls Calls = new(LinuxSystemCalls.Instance);
-    private static readonly string[] Endings = [".db", ".db3", ".sqlite", ".sqlite3"];
     private readonly List<IDisposable> _held = [];
     private TreeRoot _from = null!;
     private NetworkStream? _served;
@@ -77,10 +76,13 @@ public sealed class MergeSite : IDisposable
     }
 
     /// <summary>Whether a file begins like a database, or has the name of one and begins like nothing that can be read.</summary>
-    public bool IsDatabase(MergeFile file) => ReadStart(file) is var start && (HasMagic(start) || (start is not [] && HasEnding(file.Path)));
+    public bool IsDatabase(MergeFile file) => ReadStart(file) is var start && (HasMagic(start) || (start is not [] && DatabaseFiles.HasEnding(file.Path)));
 
     /// <summary>Whether a file has the name of a database, but does not begin like one: it is encrypted, or something else.</summary>
-    public bool IsForeign(MergeFile file) => ReadStart(file) is { } start && !HasMagic(start);
+    public bool IsForeign(MergeFile file) => ReadStart(file) is { } start && !HasMagic(start) && !IsWiped(file);
+
+    /// <summary>See <see cref="DatabaseFiles.IsWiped"/>.</summary>
+    public bool IsWiped(MergeFile file) => ReadStart(file) is { } start && DatabaseFiles.IsWiped(file.Path, start);
 
     /// <summary>Holds a database, to be read: the one that has the name now. Copies of other nodes' databases are replaced each time these change.</summary>
     /// <exception cref="CaptureException">It cannot or must not be read.</exception>
@@ -121,8 +123,6 @@ public sealed class MergeSite : IDisposable
         // Opening it says more.
         catch (SystemCallException) { return file.Inode; }
     }
-
-    private static bool HasEnding(TreePath path) => Endings.Any(ending => path.Name.EndsWith(Encoding.ASCII.GetBytes(ending)));
 
     private static int OwnerOf(int directory)
     {

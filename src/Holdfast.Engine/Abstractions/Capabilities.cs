@@ -305,13 +305,21 @@ public interface IVersionReducingStore
 /// <summary>A large file in a store of which newer contents are stored as changes.</summary>
 /// <param name="Entry">The file with its newest content.</param>
 /// <param name="WholeSince">When it was last written as a whole: what other programs find under its name is that old.</param>
-public sealed record IncrementalFile(Entry Entry, DateTimeOffset WholeSince);
+public sealed record IncrementalFile(Entry Entry, DateTimeOffset WholeSince)
+{
+    /// <summary>The contents that the newest one builds on. They can be read also after they have expired as versions.</summary>
+    public IReadOnlyList<Entry> Earlier { get; init; } = [];
+}
 
 /// <summary>A store that saves new contents of large files as changes to them.</summary>
 public interface IIncrementalStore
 {
     /// <summary>The files of which newer contents are stored as changes.</summary>
     ValueTask<IReadOnlyList<IncrementalFile>> ListChangedAsync(CancellationToken cancellation);
+
+    /// <summary>Opens one of the <see cref="IncrementalFile.Earlier"/> contents of a file, by its time.</summary>
+    /// <returns>Null if there is no such content.</returns>
+    ValueTask<IContentReader?> OpenEarlierAsync(TreePath path, long modified, CancellationToken cancellation);
 
     /// <summary>
     /// The files of which changes were missing since the store was last locked: something else deleted them. Their newest contents cannot be read until they are

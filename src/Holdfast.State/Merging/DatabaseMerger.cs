@@ -174,7 +174,7 @@ public sealed class DatabaseMerger : IDisposable
         new()
         {
             IsOther = note.IsOther,
-            IsUnmerged = note.Targets.Count == 0,
+            IsExcluded = note.IsExcluded,
             Duplicates = note.Duplicates,
             Rejected = [.. note.Rejected.Values],
             LeftOut = note.LeftOut,
@@ -328,6 +328,7 @@ public sealed class DatabaseMerger : IDisposable
             Targets = [.. merger.Targets],
             Duplicates = merger.Duplicates.Count,
             Rejected = merger.Rejected,
+            IsExcluded = database.RejectsNewerHalf(merger.Rejected.Count),
             LeftOut = [.. others, .. merger.LeftOut.Values, .. merger.Targets.Count > 0 ? [] : database.AllShared],
         };
         if (pages is not null && scan.Hashes is not null && merger.Failed.Count == 0)

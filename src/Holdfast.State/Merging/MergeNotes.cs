@@ -32,6 +32,9 @@ internal sealed record SourceNote(string Stamp)
 
     public long Duplicates { get; init; }
 
+    /// <summary>See <see cref="MergeResult.IsExcluded"/>.</summary>
+    public bool IsExcluded { get; init; }
+
     public IReadOnlyDictionary<GameKey, Rejection> Rejected { get; init; } = new Dictionary<GameKey, Rejection>();
 
     public IReadOnlyList<LeftOutRows> LeftOut { get; init; } = [];
@@ -113,6 +116,8 @@ internal sealed class MergeNotes : IDisposable
 
     private const string Version6 = """
         ALTER TABLE source ADD oldest TEXT;
+        ALTER TABLE source ADD is_excluded INTEGER NOT NULL DEFAULT 0;
+        UPDATE source SET stamp = '';
         CREATE TABLE replaced (origin INTEGER PRIMARY KEY, times INTEGER NOT NULL) STRICT;
         """;
 
@@ -218,7 +223,7 @@ internal sealed class MergeNotes : IDisposable
     {
         var row = Of(
             path,
-            "SELECT stamp, is_other, compared, is_compared, newest, targets, duplicates, oldest FROM source WHERE path = ?1"
+            "SELECT stamp, is_other, compared, is_compared, newest, targets, duplicates, oldest, is_excluded FROM source WHERE path = ?1"
         );
         if (!row.Step())
             return null;
@@ -240,6 +245,7 @@ internal sealed class MergeNotes : IDisposable
             Oldest = row.TextOrNull(7) is { } oldest ? new GameKey("", oldest) : null,
             Targets = row.Text(5).Split('/', StringSplitOptions.RemoveEmptyEntries),
             Duplicates = row.Int64(6),
+            IsExcluded = row.Int64(8) != 0,
             Rejected = rejected,
             LeftOut = leftOut,
         };
@@ -282,7 +288,7 @@ internal sealed class MergeNotes : IDisposable
     {
         using var transaction = _connection.Begin();
         Delete(path);
-        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
+        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)")
             .Bind(2, store)
             .Bind(3, note.Stamp)
             .Bind(4, note.IsOther ? 1L : 0L)
@@ -292,6 +298,7 @@ internal sealed class MergeNotes : IDisposable
             .Bind(8, string.Join('/', note.Targets))
             .Bind(9, note.Duplicates)
             .Bind(10, note.Oldest?.Stored)
+            .Bind(11, note.IsExcluded ? 1L : 0L)
             .Run();
         if (note.Progress is { } progress)
             Of(path, "REPLACE INTO progress VALUES (?1, ?2, ?3, ?4)")

@@ -116,8 +116,8 @@ public sealed record MergeResult
     /// <summary>Whether the database still has the game that was its newest when it was last read.</summary>
     public bool IsContinued { get; init; }
 
-    /// <summary>Whether none of its games has ever gone to a merged database.</summary>
-    public bool IsUnmerged { get; init; }
+    /// <summary>Whether the condition of the rule accepts none of the newer half of its games.</summary>
+    public bool IsExcluded { get; init; }
 
     /// <summary>Whether the database has no table to merge, or is a merged one.</summary>
     public bool IsOther { get; init; }

@@ -362,7 +362,10 @@ internal sealed class MergedDatabase
         if (hasChanged && FindSuccession(game, entry) is { } succession)
         {
             var merged = _ledger.ReadFingerprint(game.Key);
-            if (merged is not null && ReusedKey.IsOtherGame(game, _source.Tree, merged))
+            if (
+                merged is not null
+                && ReusedKey.IsOtherGame(game, _source.Tree, succession == Succession.Correction, merged)
+            )
             {
                 game.IsMerged = false;
                 game.End(game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded, Reused);

@@ -12,11 +12,12 @@ internal static class ReusedKey
     /// <summary>
     /// A correction changes some rows, or one kind of value. Another game has mostly other values in a varied column,
     /// differs in a second table too, and shares no column of varied text, such as the moves, with the merged one.
-    /// One table is enough if nothing that could identify the game is the same.
+    /// One table is enough if nothing that could identify the game is the same. An edit in place gets more credit.
     /// </summary>
     public static bool IsOtherGame(
         Game game,
         TableTree tree,
+        bool isCorrection,
         List<(string Table, string[] Columns, List<uint[]> Rows)> merged
     )
     {
@@ -43,7 +44,8 @@ internal static class ReusedKey
                 var isMostlyUnique = variety * 2 > Math.Min(rows.Count, theirs.Count);
                 if (isSameText && variety >= MinVariety && isMostlyUnique)
                     return false;
-                isRewritten |= isDifferent && variety >= Distinctive;
+                var isInPlace = isCorrection && rows.Count == theirs.Count;
+                isRewritten |= isDifferent && variety >= (isInPlace ? Distinctive : MinVariety);
                 hasProof |=
                     at == 0
                         ? place != tree.Key && common > 0 && IsTimeOrId(game.Row(0, 0)[place])

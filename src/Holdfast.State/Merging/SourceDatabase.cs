@@ -304,6 +304,18 @@ internal sealed partial class SourceDatabase : IDisposable
         return holds;
     }
 
+    /// <summary>Whether the condition holds for none of the newer half of the games, or of all if they have no order.</summary>
+    /// <param name="rejected">How many games are rejected. At most twice as many are read.</param>
+    public bool RejectsNewerHalf(long rejected)
+    {
+        var games = rejected == 0 ? 1 : Count(Tree.Root, (2 * rejected) + 1);
+        var newer = Tree.Root.RowId is { } number ? Invariant($"ORDER BY {number} DESC LIMIT {(games + 1) / 2}") : "";
+        return games <= 2 * rejected
+            && _connection.Scalar(
+                $"SELECT count(*) FROM (SELECT {Condition} AS holds FROM {Tree.Root.Quoted} {newer}) WHERE holds"
+            ) == 0;
+    }
+
     public void Enqueue(IEnumerable<GameKey> keys)
     {
         _connection.Execute("BEGIN");

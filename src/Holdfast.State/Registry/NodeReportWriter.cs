@@ -230,7 +230,8 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             row => (Key: (new TreeId(row.Text(0), row.Text(1)), row.Text(2)), Tree: row.Int64(3), IsHeld: row.Flag(4), State: (row.TextOrNull(5), row.Int64(6), row.Int64(7), row.Int64(8), row.Int64(9), row.Flag(12), row.TextOrNull(13), row.TextOrNull(14)), Confirmed: row.Int64(10), Problem: row.TextOrNull(15),
                 Dropping: row.Int64OrNull(11)),
             report.Node)).ToDictionary(copy => copy.Key);
-        var missing = known.Values.Any(copy => copy.State.Item5 > 0)
+        // A copy that does not count keeps its rows, whatever number it reports.
+        var missing = known.Values.Any(copy => copy.State is { Item5: > 0 } or { Item1: null })
             ? (await _session.QueryAsync("SELECT tree, store, path FROM missing WHERE node = $1", row => (Key: (row.Int64(0), row.Text(1)), Path: TreePath.Trusted(row.Blob(2))), report.Node)).ToLookup(file => file.Key, file => file.Path)
             : null;
         var (rows, contents) = (new List<RegistryValue[]>(), new Dictionary<TreeId, string[]>());
@@ -254,7 +255,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             // Files may come back into the count of those at risk: that is no less a change than a file that was written.
             _hasChanges |= isKnown && before.State != state;
             _hasNewLayout |= !isKnown || !before.IsHeld || before.Dropping != dropping || before.State.Item1 is null != session is null;
-            if ((copy.Missing.Count > 0 || before.State.Item5 > 0) && session is not null) await WriteMissingAsync(tree, copy, missing?[(tree, copy.Store)] ?? []);
+            if (session is not null) await WriteMissingAsync(tree, copy, missing?[(tree, copy.Store)] ?? []);
         }
         await _session.ExecuteAllAsync(
             """
@@ -311,7 +312,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
         var before = known.ToHashSet();
         if (before.SetEquals(copy.Missing)) return;
         await _session.ExecuteAllAsync("DELETE FROM missing WHERE tree = $1 AND node = $2 AND store = $3 AND path = $4", [.. before.Except(copy.Missing).Select(path => new RegistryValue[] { tree, report.Node, copy.Store, path.Memory })]);
-        await _session.ExecuteAllAsync("INSERT INTO missing (tree, node, store, path) VALUES ($1, $2, $3, $4)", [.. copy.Missing.ToHashSet().Except(before).Select(path => new RegistryValue[] { tree, report.Node, copy.Store, path.Memory })]);
+        await _session.ExecuteAllAsync("INSERT INTO missing (tree, node, store, path) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING", [.. copy.Missing.ToHashSet().Except(before).Select(path => new RegistryValue[] { tree, report.Node, copy.Store, path.Memory })]);
     }
 
     /// <summary>A hash of all that a report says, but for its time and small changes of free space.</summary>

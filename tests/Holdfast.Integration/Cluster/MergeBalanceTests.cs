@@ -120,6 +120,32 @@ public sealed class MergeBalanceTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
+    public async Task Copies_whose_recent_games_are_all_rejected_are_not_forgotten_unasked()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        hub.Configure(
+            hub.Configuration.Replace("365d", "365d, where: \"game_id LIKE 'old%'\"", StringComparison.Ordinal)
+        );
+        Assert.Equal(0, (await hub.RunAsync("config", "reload")).Code);
+        Assert.Equal(0, (await hub.RunAsync("resume", "merge")).Code);
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "old", 5);
+        Play(spot, "a.db", "new", 30);
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        Assert.Equal(0, (await spot.RunAsync("cluster", "wait")).Code);
+        await spot.Daemon!.KillAsync();
+        Assert.Equal(0, (await hub.RunAsync("cluster", "revoke", "spot", "--force")).Code);
+        string[] forget = ["cluster", "forget", "spot", "--force"];
+
+        var refused = await hub.RunAsync([.. forget, "--yes"]);
+
+        Assert.Equal(2, refused.Code);
+        Assert.Contains("'where' rejects all recent rows", refused.Error);
+        Assert.Contains("30 rows that it has rejected", (await hub.RunAsync([.. forget, "--dry-run"])).Output);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
     public async Task Versions_that_were_lost_with_their_copy_are_not_waited_for()
     {
         var hub = await StartHubAsync("target-full: 98%", "copies");

@@ -119,6 +119,43 @@ public sealed class MergedRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_whose_name_the_application_has_taken_comes_back_beside_it()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+        await File.WriteAllTextAsync(hub.At("canon", "ratings"), "a year of ratings");
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+
+        await RecoverAsync(hub, () => File.WriteAllText(hub.At("canon", "ratings"), "new"));
+
+        await Eventually.PollAsync(
+            async () => (await hub.RunAsync("findings")).Output,
+            findings => findings.Contains("may lack files", StringComparison.Ordinal),
+            findings => $"a warning, and not {findings}",
+            ClusterFixture.Patience
+        );
+        var files = Directory.GetFiles(hub.At("canon"), "ratings*").Order(StringComparer.Ordinal);
+        Assert.Equal(["new", "a year of ratings"], files.Select(File.ReadAllText));
+    }
+
+    [Fact]
+    public async Task A_merged_database_is_restored_from_its_copy_by_its_own_name()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+
+        (await hub.RunAsync("restore", "canon:all.db", "--at", "last", "--to", hub.At("back"))).Ended(0);
+
+        Assert.Equal(
+            $"{Kept}",
+            Shell.Run("sqlite3 \"$1\" 'SELECT count(*) FROM games'", hub.At("back", "all.db")).Trim()
+        );
+    }
+
+    [Fact]
     public async Task A_renamed_database_is_continued_from_its_last_state()
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
@@ -139,7 +176,7 @@ public sealed class MergedRecoveryTests : IDisposable
     [Theory]
     [InlineData("second")]
     [InlineData("own")]
-    public async Task A_machine_that_was_rolled_back_names_the_version_with_its_lost_edits(string holder)
+    public async Task A_machine_that_was_rolled_back_gets_the_version_with_its_lost_edits(string holder)
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
         var hub = await StartHubAsync(BucketAt(server), holder);
@@ -162,11 +199,15 @@ public sealed class MergedRecoveryTests : IDisposable
         await hub.StartAsync();
 
         await UntilMergedAsync(hub, Kept);
-        Assert.Contains(
-            "was rolled back with this machine",
-            (await hub.RunAsync("findings")).Output,
-            StringComparison.Ordinal
+        var later = Assert.Single(Directory.GetFiles(hub.At("canon"), "all.db.2*"));
+        Assert.Matches(
+            $"was rolled back with this machine.*{Path.GetFileName(later)}",
+            (await hub.RunAsync("findings")).Output
         );
+
+        File.Move(later, hub.At("canon", "all.db"), overwrite: true);
+        (await hub.RunAsync("run", "merge")).Ended(0);
+        await UntilMergedAsync(hub, Kept - 1);
     }
 
     [Fact]
@@ -361,7 +402,7 @@ public sealed class MergedRecoveryTests : IDisposable
             ClusterFixture.Patience
         );
 
-    private static async Task RecoverAsync(ClusterMachine hub)
+    private static async Task RecoverAsync(ClusterMachine hub, Action? beforeStart = null)
     {
         await hub.Daemon!.KillAsync();
         Directory.Delete(hub.At("../state"), recursive: true);
@@ -372,6 +413,7 @@ public sealed class MergedRecoveryTests : IDisposable
             Directory.CreateDirectory(hub.At(store));
             (await hub.RunAsync("stores", "forget", store)).Ended(0);
         }
+        beforeStart?.Invoke();
         await hub.StartAsync();
     }
 

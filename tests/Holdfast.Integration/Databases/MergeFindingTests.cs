@@ -76,14 +76,29 @@ public sealed class MergeFindingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_condition_that_rejects_a_whole_database_is_named_until_it_accepts_a_game()
+    public async Task A_condition_that_rejects_all_recent_games_of_a_database_is_named()
     {
         Play("DONE");
         Assert.Equal("source-rejected", Assert.Single(await MergeAsync()).Code);
 
         Execute(_lab.Source("a.db"), "UPDATE games SET status = 'done' WHERE game_id = 'g1'");
+        Assert.Equal("source-rejected", Assert.Single(await MergeAsync()).Code);
+
+        Execute(_lab.Source("a.db"), "UPDATE games SET status = 'done' WHERE game_id = 'g60'");
 
         Assert.Empty(await MergeAsync());
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(7, 0)]
+    public async Task A_database_that_begins_with_zeros_is_damaged_and_not_just_another_file(byte filling, int code)
+    {
+        Play("done");
+        using (var file = File.OpenHandle(_lab.Source("a.db"), FileMode.Open, FileAccess.Write))
+            RandomAccess.Write(file, Enumerable.Repeat(filling, 4096).ToArray(), 0);
+
+        Assert.Equal("not-merged", Assert.Single(await MergeAsync(code)).Code);
     }
 
     [Theory]

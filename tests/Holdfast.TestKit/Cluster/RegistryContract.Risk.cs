@@ -158,6 +158,24 @@ public abstract partial class RegistryContract
         Assert.Equal(Now, (await StatusAsync(tree)).Since);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_copy_that_counts_again_lacks_only_the_files_that_it_names_now(int missing)
+    {
+        var (_, holders, tree) = await ClusterAsync(copies: 1, holders: 1);
+        var (holder, whole) = (holders[0], holders[0].Copies[(tree, "copies")]);
+        TreePath[] lost = [TreePath.From("a")];
+
+        foreach (var copy in (CopyReport[])[whole with { Missing = lost }, whole with { Session = null }, whole with { Missing = lost[..missing] }])
+        {
+            holder.Hold(copy);
+            await ReportAsync(holder);
+        }
+
+        Assert.Equal(missing, (await FilesAsync(tree)).Count());
+    }
+
     [Fact]
     public async Task Two_stores_in_one_place_are_one_copy()
     {

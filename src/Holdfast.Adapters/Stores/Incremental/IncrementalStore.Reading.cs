@@ -35,6 +35,21 @@ internal sealed partial class IncrementalStore : IReadbackStore
     public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
         OpenAsync(expected, Inside<IReadbackStore>().OpenReadbackAsync, false, cancellation);
 
+    public async ValueTask<IContentReader?> OpenEarlierAsync(
+        TreePath path,
+        long modified,
+        CancellationToken cancellation
+    )
+    {
+        await _chains.ReadAsync(false, cancellation);
+        return
+            await Inner.StatAsync(path, cancellation) is { } there
+            && await _chains.FindAsync(there, cancellation) is { } chain
+            && chain.States.ToList().FindLastIndex(one => one.Entry.Mtime == modified) is >= 0 and var state
+            ? Read(chain, state, path, await Inner.OpenReadAsync(there, cancellation), true)
+            : null;
+    }
+
     private async ValueTask<IContentReader> OpenAsync(
         Entry expected,
         Func<Entry, CancellationToken, ValueTask<IContentReader>> open,

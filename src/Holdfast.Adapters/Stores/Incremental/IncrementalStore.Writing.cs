@@ -40,7 +40,10 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
         [
             .. _chains
                 .Current.Where(chain => chain.States.Count > 1)
-                .Select(chain => new IncrementalFile(chain.Current.Entry with { Path = chain.Path }, chain.WholeSince)),
+                .Select(chain => new IncrementalFile(chain.Current.Entry with { Path = chain.Path }, chain.WholeSince)
+                {
+                    Earlier = [.. chain.States.SkipLast(1).Select(state => state.Entry with { Path = chain.Path })],
+                }),
         ];
     }
 

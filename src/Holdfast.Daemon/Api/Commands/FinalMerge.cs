@@ -2,8 +2,10 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -23,12 +25,23 @@ internal sealed class FinalMerge(CommandCall call, IReadOnlyList<TreeId> trees)
     public async Task AnnounceAsync(CancellationToken cancellation)
     {
         foreach (var job in Jobs)
+        {
             await call.Sink.OutputAsync(
                 IsPaused(job)
                     ? $"The job {job.Name} is paused: rows that it has not merged are lost with these copies."
                     : $"The job {job.Name} merges these copies once more before they are removed.",
                 cancellation
             );
+            if (
+                MergeRecord.Read(Config, job)?.Files.Where(file => IsInTrees(file.Key)).Sum(file => file.Value.Rejected)
+                is > 0
+                    and var rejected
+            )
+                await call.Sink.OutputAsync(
+                    $"These copies have {HumanFormat.Of(rejected, "row")} that it has rejected, which would be lost.",
+                    cancellation
+                );
+        }
     }
 
     /// <summary>Runs the jobs that are not paused.</summary>
@@ -40,7 +53,19 @@ internal sealed class FinalMerge(CommandCall call, IReadOnlyList<TreeId> trees)
             var began = call.Services.Time.GetUtcNow();
             var run = (await RunHandler.OneAsync(call, job.Name, cancellation))[^1];
             var record = MergeRecord.Read(Config, job);
-            if ((record?.Counted >= began ? FindUnmerged(record, run) : run.Message ?? "it failed") is { } reason)
+            var open = await call.Services.State.Findings.ListAsync(
+                FindingFilter.Open with
+                {
+                    Job = job.Name,
+                },
+                int.MaxValue,
+                cancellation
+            );
+            var reason =
+                record?.Counted >= began
+                    ? FindUnmerged(record, run) ?? FindExcluded(record, open)
+                    : run.Message ?? "it failed";
+            if (reason is not null)
                 throw new UsageException(
                     $"nothing was removed, because the job {job.Name} has not merged everything: {reason}. "
                         + "Correct that, or give those rows up: acknowledge the finding, or pause the job"
@@ -55,6 +80,14 @@ internal sealed class FinalMerge(CommandCall call, IReadOnlyList<TreeId> trees)
         var open = record.Files.FirstOrDefault(file => file.Value.IsOpen && IsInTrees(file.Key)).Key;
         return open is not null && run.State != RunState.Succeeded ? $"{open} has rejected rows" : null;
     }
+
+    private string? FindExcluded(MergeRecord record, IEnumerable<KnownFinding> open) =>
+        BalanceFindings.AcceptsExcluded(open, record.Counted)
+            ? null
+            : record
+                .Files.Where(file => BalanceFindings.IsExcluded(file.Value) && IsInTrees(file.Key))
+                .Select(file => $"'where' rejects all recent rows of {file.Key}")
+                .FirstOrDefault();
 
     private bool IsInTrees(string path) =>
         path.Split('/') is [var node, var share, ..]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -25,7 +26,7 @@ internal static class RestoreHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var services = call.Services;
-        var (request, from) = await WithMomentAsync(call, Request(call), cancellation);
+        var (request, from) = await WithMomentAsync(call, InOwnCopy(call, Request(call)), cancellation);
         if (call.Has("in-place")) return await RestoreInPlaceHandler.RunAsync(call, request, cancellation);
         if (call.Option("to") is { } target && services.Config.FindStore(target) is { Dumps: not null })
             return await LoadHandler.RunAsync(call, request with { Store = from ?? request.Store }, target, cancellation);
@@ -67,6 +68,13 @@ internal static class RestoreHandler
             throw new RestoreException($"{source}:{request.Path}: no copy has this name, but the file is {version.Message}");
         }
     }
+
+    // A share that no backup saves has its history in the copies that this node holds of it.
+    private static RestoreRequest InOwnCopy(CommandCall call, RestoreRequest request) =>
+        request.Store is { } store && call.Has("at") && call.Has("to") && !call.Has("from")
+        && !call.Services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.CopiesFiles && (job.From == store || job.To.Contains(store)))
+        && ClusterHandler.FindOwnCopies(call, store).FirstOrDefault(copy => call.Services.Config.FindStore(copy.Place.Name) is not null) is { } own
+            ? request with { Store = own.Place.Name } : request;
 
     // A restore to another place also works without the store, and reports itself that it is not there.
     private static async Task<RemovedDirectory?> FindRemovedAsync(CommandCall call, string store, RestoreRequest request, string? from, CancellationToken cancellation)

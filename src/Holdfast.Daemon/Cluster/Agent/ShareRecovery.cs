@@ -6,6 +6,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Cluster.Agent;
@@ -178,7 +179,9 @@ internal sealed class ShareRecovery(
             var (run, kept, unprivileged) = await fetch.RunAsync(copy, store, null, cancellation);
             if (run.State != RunState.Succeeded && (kept.Count == 0 || run.Tally.Failed > 0))
                 throw new IOException(run.Message ?? "some files could not be copied");
-            return kept.Count > 0 ? $"it has other files with these names, which stay: {Examples(kept)}"
+            await CopyBesideAsync(copy, store, kept, cancellation);
+            return kept.Count > 0
+                    ? $"other files have these names, so their copies are beside them as NAME.DATE-TIME: {Examples(kept)}"
                 : unprivileged.Count > 0 ? $"set-id bits and capabilities are not fetched: {Examples(unprivileged)}"
                 : null;
         }
@@ -189,6 +192,40 @@ internal sealed class ShareRecovery(
 
         static string Examples(IReadOnlyList<TreePath> paths) =>
             SetRules.Examples([.. paths.Select(path => path.ToString())]);
+    }
+
+    // An application that starts on the new machine makes empty files, which then replace the copies of the lost ones.
+    private async Task CopyBesideAsync(
+        IStore copy,
+        StoreConfig store,
+        IReadOnlyList<TreePath> paths,
+        CancellationToken cancellation
+    )
+    {
+        if (paths.Count == 0)
+            return;
+        await using var own = await stores.OpenAsync(store.Name, null, writable: true, cancellation);
+        await using var held = await StoreLocking.LockAsync(own, cancellation);
+        foreach (var path in paths)
+        {
+            if (await copy.StatAsync(path, cancellation) is not { IsFile: true } lost)
+                continue;
+            var beside = RecoveredMachine.NameBeside(path, lost.Mtime);
+            if (await own.StatAsync(beside, cancellation) is not null)
+                continue;
+            var wanted = new Entry
+            {
+                Path = beside,
+                Kind = EntryKind.File,
+                Size = lost.Size,
+                Mtime = lost.Mtime,
+                Mode = lost.Mode & Modes.O700,
+                Uid = lost.Uid,
+                Gid = lost.Gid,
+            };
+            await using var content = await copy.OpenReadAsync(lost, cancellation);
+            await own.WriteAsync(new WriteRequest { Wanted = wanted, Content = content }, cancellation);
+        }
     }
 
     private async Task ReportAsync(StoreConfig store, string problem, CancellationToken cancellation)

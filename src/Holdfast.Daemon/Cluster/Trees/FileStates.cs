@@ -18,6 +18,8 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
     // Names of shares have no such sign.
     private const string Suffix = "~states";
 
+    private IIncrementalStore? Deltas => Inner.GetCapability<IIncrementalStore>();
+
     /// <summary>The name under which holders serve the states of a tree.</summary>
     public static TreeId NameOf(TreeId tree) => tree with { Share = tree.Share + Suffix };
 
@@ -43,8 +45,12 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
         }
         await foreach (var entry in Inner.ListAsync(request, cancellation).Where(entry => entry.IsFile))
             yield return StateOf(entry.Path, entry with { Links = deleted.Contains(entry.Path) ? 0 : 1 });
-        await foreach (var version in ListVersionsAsync(request.Scope, cancellation))
-            yield return StateOf(version.Path, version.Was! with { Links = 0 });
+        var kept = ListVersionsAsync(request.Scope, cancellation)
+            .Select(one => StateOf(one.Path, one.Was! with { Links = 0 }));
+        await foreach (
+            var state in kept.Concat(ListBasesAsync(request.Scope, cancellation)).DistinctBy(one => one.Path)
+        )
+            yield return state;
         await foreach (var (from, _, content) in ListRenamedAsync(request.Scope, cancellation))
             yield return StateOf(from, content with { Links = 0 });
     }
@@ -70,7 +76,8 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
             await foreach (var (_, to, moved) in ListRenamedAsync(ScopeOf(expected.Path), cancellation))
                 if (moved.Mtime == expected.Mtime)
                     return await OpenReadAsync(StateOf(to, moved), cancellation);
-            throw new StoreException(Facts.Name, path, StoreFault.NotFound, "that version is no longer there");
+            return (Deltas is null ? null : await Deltas.OpenEarlierAsync(path, expected.Mtime, cancellation))
+                ?? throw new StoreException(Facts.Name, path, StoreFault.NotFound, "that version is no longer there");
         }
         var content = await Inner.GetCapability<IVersionStore>()!.OpenKeptAsync(version.Place, cancellation);
         return version.Hash is { } hash
@@ -94,6 +101,22 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
                 System.Text.Encoding.ASCII.GetBytes(content.Mtime.ToString(CultureInfo.InvariantCulture))
             ),
         };
+
+    // If a delta is lost, these are the newest contents that are left.
+    private async IAsyncEnumerable<Entry> ListBasesAsync(
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var paths = scope.Items?.Select(item => item.Path).ToHashSet();
+        var files = Deltas is null ? [] : await Deltas.ListChangedAsync(cancellation);
+        foreach (
+            var content in files
+                .Where(file => paths?.Contains(file.Entry.Path) != false)
+                .SelectMany(file => file.Earlier)
+        )
+            yield return StateOf(content.Path, content with { Links = 0 });
+    }
 
     private async IAsyncEnumerable<(TreePath From, TreePath To, Entry Content)> ListRenamedAsync(
         Scope scope,

@@ -14,6 +14,7 @@ internal static class BalanceFindings
     public const string VersionNotMerged = "version-not-merged";
     public const string RowsRejected = "rows-rejected";
 
+    private const string SourceRejected = "source-rejected";
     private const string RowsWaiting = "rows-waiting";
     private const string Removed = "merged-rows-removed";
 
@@ -55,6 +56,13 @@ internal static class BalanceFindings
             known.Finding.Code == RowsWaiting && known.Finding.Path == Describe(rows).Path && !known.IsActive(now)
         );
 
+    /// <summary>Whether the condition of the job rejects so much of a database that it may be a mistake.</summary>
+    public static bool IsExcluded(FileRecord file) => file is { IsExcluded: true, Rejected: >= Many };
+
+    /// <summary>Whether the finding about such databases is acknowledged or snoozed.</summary>
+    public static bool AcceptsExcluded(IEnumerable<KnownFinding> open, DateTimeOffset now) =>
+        open.Any(known => known.Finding.Code == SourceRejected && !known.IsActive(now));
+
     public static Finding Describe(WaitingRows rows) =>
         new(
             RowsWaiting,
@@ -84,15 +92,12 @@ internal static class BalanceFindings
                 $"the application has deleted {HumanFormat.Count(removed)} of {HumanFormat.Of(before.Merged, "merged row")} at once",
                 "if that was not intended, restore an earlier version of the merged database, which 'holdfast versions' lists; then acknowledge this"
             );
-        if (
-            record.Files.Where(one => one.Value is { IsExcluded: true, Rejected: >= Many }).ToList()
-            is [var first, ..] all
-        )
+        if (record.Files.Where(one => IsExcluded(one.Value)).ToList() is [var first, ..] all)
             yield return new Finding(
-                "source-rejected",
+                SourceRejected,
                 record.Merged + record.Removed == 0 ? Severity.Warning : Severity.Info,
                 TreePath.Root,
-                $"'where' rejects all {HumanFormat.Of(all.Sum(one => one.Value.Rejected), "row")} of {HumanFormat.Of(all.Count, "database")}, such as {first.Key}",
+                $"'where' rejects {HumanFormat.Of(all.Sum(one => one.Value.Rejected), "row")}, including all recent ones, of {HumanFormat.Of(all.Count, "database")} such as {first.Key}",
                 $"list them with 'holdfast plan {job}'; correct 'where', or acknowledge this"
             )
             {

@@ -107,7 +107,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             Content = content,
             IsOther = !hasRows,
             IsOpen = !isMerged || report.Refused > 0,
-            IsExcluded = isMerged && report is { IsUnmerged: true, Refused: 0 },
+            IsExcluded = isMerged && report.IsExcluded,
             UnreadAfter = known?.UnreadAfter ?? (isCopy && mayHaveLost ? known?.Modified ?? 0 : null),
             HasOnlyGap = known is { HasOnlyGap: true, UnreadAfter: not null } && !mayHaveLost,
             Duplicates = report.Duplicates,

@@ -166,7 +166,7 @@ public static class MergeProgram
         LeftOut = [.. result.LeftOut.Select(rows => (rows.Table, rows.Rows, rows.Reason))],
         RejectedChanges = result.Rejected.Count(row => row.IsMerged),
         IsOther = result.IsOther,
-        IsUnmerged = result.IsUnmerged,
+        IsExcluded = result.IsExcluded,
         IsContinued = result.IsContinued,
         Problem = result.Problem,
     };
@@ -191,6 +191,7 @@ public static class MergeProgram
         MergeRequest request, MergeSite site, MergeFile file, TimeProvider time, Func<MergeSource, MergeResult> work)
     {
         if (file.IsDamaged) return new MergeResult { Problem = "is a damaged copy, and is merged when it is repaired", Waiting = null };
+        if (site.IsWiped(file)) return new MergeResult { Problem = DatabaseFiles.Wiped, Waiting = null };
         for (var tries = 1; ; tries++)
         {
             try

@@ -50,7 +50,7 @@ internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<Mer
 
     public long Rejected { get; init; }
 
-    /// <summary>Whether the condition of the job has never accepted one of its rows.</summary>
+    /// <summary>Whether the condition of the job accepts none of the newer half of its rows.</summary>
     public bool IsExcluded { get; init; }
 
     /// <summary>Whether it must be read again although it has not changed.</summary>

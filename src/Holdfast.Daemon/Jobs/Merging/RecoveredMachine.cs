@@ -1,6 +1,9 @@
+using System.Globalization;
+using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 using Holdfast.State;
 
 namespace Holdfast.Daemon.Jobs.Merging;
@@ -93,6 +96,14 @@ internal static class RecoveredMachine
         config.Jobs.FirstOrDefault(job =>
             job.Kind == JobKind.Replicate && job.OptionsOf<ReplicateOptions>().Shares.Contains(HostTree.ShareOf(tree))
         );
+
+    /// <summary>The name for the copy of a lost file whose own name another file has taken.</summary>
+    public static TreePath NameBeside(TreePath path, long modified)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(modified / 1_000_000);
+        var suffix = time.ToString(".yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
+        return TreePath.FromBytes([.. path.Bytes, .. Encoding.ASCII.GetBytes(suffix)]);
+    }
 
     private static string FileOf(HoldfastConfig config, StoreConfig shared, FetchStage stage) =>
         Path.Combine(config.StateDirectory, Shares, $"{shared.Share}.{stage}");

@@ -114,6 +114,9 @@ internal sealed class ScratchCopy(string directory, Func<long> measureFree) : IA
         return isDatabase;
     }
 
+    /// <summary>The first bytes of the last file that was no database.</summary>
+    public byte[] Refused { get; private set; } = [];
+
     /// <summary>Fills a buffer from an offset of the content, and returns the number of bytes.</summary>
     public int Read(Span<byte> buffer, long offset)
     {
@@ -193,7 +196,10 @@ internal sealed class ScratchCopy(string directory, Func<long> measureFree) : IA
         var length = await reader.FillAsync(_block, cancellation);
         var start = _block[..length];
         if (!start.AsSpan().StartsWith(DatabaseFiles.Magic))
+        {
+            Refused = start;
             return false;
+        }
         _version = null;
         // The state is on this disk too, and must stay writable.
         var needed = (content.Entry.Size - (_whole is null ? Size : 0)) * 11 / 10;

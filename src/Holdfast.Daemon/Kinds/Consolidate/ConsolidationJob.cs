@@ -42,11 +42,8 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
         var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
-        if (recovery is not null && !isRecovered && await FindRolledBackAsync(run.Job, cancellation) is { Count: > 0 } rolledBack)
-        {
-            recovery.Notices.AddRange(rolledBack);
+        if (recovery is not null && !isRecovered && await WasRolledBackAsync(run.Job, recovery, cancellation))
             search = BeginSearch(run.Job, _rollbacks[run.Job.Name]!.LastRan);
-        }
         while (true)
         {
             // A database that was fetched stays, even if this run gets no further.
@@ -127,10 +124,10 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     }
 
     // Merging does not depend on the registry. The next run asks again.
-    private async Task<List<MergeReport>> FindRolledBackAsync(JobConfig job, CancellationToken cancellation)
+    private async Task<bool> WasRolledBackAsync(JobConfig job, MergedRecovery recovery, CancellationToken cancellation)
     {
-        try { return _rollbacks.GetValueOrDefault(job.Name) is { } check ? await check.RunAsync(Cluster!, cancellation) : []; }
-        catch (RegistryException) { return []; }
+        try { return _rollbacks.GetValueOrDefault(job.Name) is { IsDue: true } check && await recovery.KeepLostAsync(check, cancellation); }
+        catch (RegistryException) { return false; }
     }
 
     private MergedRecovery? RecoveryOf(JobRun run, IStore to, MergeRecord? last) =>

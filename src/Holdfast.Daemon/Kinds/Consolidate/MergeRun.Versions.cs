@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Kinds.Consolidate;
@@ -311,6 +312,16 @@ internal sealed partial class MergeRun
                         return file with { Changed = scratch.TakeChanged(), Size = scratch.Size };
                     if (file is not null)
                         Enter(NoDatabase(file));
+                }
+                // The recovery has named what a merged database lacks without it, and no wait brings it back.
+                catch (StoreException e)
+                    when (file is not null
+                        && MergedRecovery.IsDamage(e)
+                        && path.ToString().Split('/') is [_, var tree, ..]
+                        && HostTree.IsMerged(tree)
+                    )
+                {
+                    Enter(NoDatabase(file));
                 }
                 catch (IOException e)
                 {

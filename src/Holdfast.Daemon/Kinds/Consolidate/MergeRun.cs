@@ -349,8 +349,10 @@ internal sealed partial class MergeRun(
                 await using var content = await tree.OpenReadAsync(file, cancellation);
                 await using var scratch = MakeScratch();
                 var fetched = new FetchedFile(path, content.Entry.Mtime, IsEarlier: false);
-                var report = await scratch.FillAsync(content, cancellation)
-                    ? await MergeAsync(scratch, fetched, null, cancellation)
+                var report =
+                    await scratch.FillAsync(content, cancellation)
+                        ? await MergeAsync(scratch, fetched, null, cancellation)
+                    : DatabaseFiles.IsWiped(path, scratch.Refused) ? throw new IOException($"it {DatabaseFiles.Wiped}")
                     : NoDatabase(fetched);
                 _balance.AddFetched(copy.Directory, report, file);
             }

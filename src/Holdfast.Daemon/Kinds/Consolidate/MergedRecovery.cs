@@ -75,34 +75,51 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         return await RunAsync(lost.Contains, mayWait: true, cancellation);
     }
 
+    /// <summary>
+    /// Puts the last states that this machine has lost in a rollback beside its merged databases. The application may
+    /// have those open and have edited them since, so only a person can choose.
+    /// </summary>
+    /// <returns>Whether it has lost any.</returns>
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
+    public async Task<bool> KeepLostAsync(RollbackCheck check, CancellationToken cancellation)
+    {
+        await using var held = await HeldStates.ListAsync(cluster, tree, cancellation);
+        var lost = held.OfFiles(check.IsLost).ToList();
+        foreach (var same in lost)
+        {
+            var beside = RecoveredMachine.NameBeside(same.Key, same.First().State.Mtime);
+            var fetched = await to.StatAsync(beside, cancellation) is null
+                ? await FetchFirstAsync(same.ToAsyncEnumerable(), beside, cancellation)
+                : same.First();
+            var remedy = fetched is null
+                ? "its later copies are damaged"
+                : $"{beside} is the version of {TimeOf(fetched.State.Mtime)} from {fetched.Holder.Name}";
+            var notice =
+                $"was rolled back with this machine, and lacks the edits after {TimeOf(check.LastRan)}; {remedy}";
+            Notices.Add(new() { Merged = same.Key.ToString(), Notice = notice });
+        }
+        check.End(isOpen: lost.Count == 0 && held.Away is not null);
+        return lost.Count > 0;
+    }
+
+    private static string TimeOf(long modified) =>
+        DateTimeOffset
+            .FromUnixTimeMilliseconds(modified / 1_000_000)
+            .ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
     private async Task<MergeObstacle?> RunAsync(
         Func<string, bool> isWanted,
         bool mayWait,
         CancellationToken cancellation
     )
     {
-        var (opened, states) = (new List<IStore>(), new List<HeldState>());
-        string? unreached = null;
         try
         {
-            foreach (var holder in await cluster.FindHoldersAsync(tree, cancellation))
-            {
-                try
-                {
-                    if (await holder.OpenStates(cancellation) is not { } store)
-                        continue;
-                    opened.Add(store);
-                    await foreach (var state in store.ListAsync(ListRequest.Everything, cancellation))
-                        states.Add(new HeldState(holder, store, state));
-                }
-                catch (StoreException e)
-                {
-                    unreached ??=
-                        holder.IsKnown && mayWait
-                            ? $"{holder.Name} may have copies of the merged databases, and cannot be read: {e.Cause}"
-                            : null;
-                }
-            }
+            await using var held = await HeldStates.ListAsync(cluster, tree, cancellation);
+            var unreached =
+                mayWait && held.Away is var (holder, cause)
+                    ? $"{holder} may have copies of the merged databases, and cannot be read: {cause}"
+                    : null;
             if (unreached is not null && !IsApproved)
                 return new MergeObstacle(
                     $"{unreached}. Merging waits for it. Approve to merge now, without the edits in those copies",
@@ -112,11 +129,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 Notices.Add(
                     new() { Merged = tree, Notice = $"may lack edits of the application, because {unreached}" }
                 );
-            var newest = states
-                .Where(one => one.State.Path.Depth == 2 && isWanted(one.State.Path.Parent.ToString()))
-                .OrderByDescending(one => one.State.Mtime)
-                .GroupBy(one => one.State.Path.Parent);
-            foreach (var same in newest)
+            foreach (var same in held.OfFiles((name, _) => isWanted(name)))
             {
                 if (!MergeRecord.RuleOf(job).Into.Matches(same.Key.ToString()))
                     await FetchOtherAsync(same.Key, same, cancellation);
@@ -132,11 +145,6 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 IsQuestion: false
             );
         }
-        finally
-        {
-            foreach (var store in opened)
-                await store.DisposeAsync();
-        }
     }
 
     // It may be a merged database with another name. Unlike those of the job, it does not come back once it is deleted.
@@ -147,9 +155,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             || (await to.StatAsync(path, cancellation) ?? await FindLogAsync(to, path, cancellation)) is not null
         )
             return;
-        var fetched = await states
-            .ToAsyncEnumerable()
-            .FirstOrDefaultAsync((one, token) => TryFetchAsync(one.Store, one.State, token), cancellation);
+        var fetched = await FetchFirstAsync(states.ToAsyncEnumerable(), path, cancellation);
         var notice = fetched is null
             ? "was gone, and all its copies are damaged"
             : Describe(fetched.Holder, fetched.State);
@@ -173,10 +179,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         var (own, log) = (await to.StatAsync(path, cancellation), await FindLogAsync(to, path, cancellation));
         if (own is null && log is null)
         {
-            var fetched = await merged.FirstOrDefaultAsync(
-                (one, token) => TryFetchAsync(one.Store, one.State, token),
-                cancellation
-            );
+            var fetched = await FetchFirstAsync(merged, path, cancellation);
             if (fetched is not null)
                 Protected.Add(name);
             var passed = fetched?.State.Mtime < state.Mtime ? $"; the newer copy on {holder.Name} is damaged" : "";
@@ -218,10 +221,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     private static string Describe(CopyHolder? holder, Entry? state) =>
         holder is null || state is null
             ? "was gone, and is merged again without the application's edits, because all its copies are damaged"
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"was gone, and is continued from the copy on {holder.Name}, without edits after {DateTimeOffset.FromUnixTimeMilliseconds(state.Mtime / 1_000_000):yyyy-MM-dd HH:mm:ss} UTC"
-            );
+            : $"was gone, and is continued from the copy on {holder.Name}, without edits after {TimeOf(state.Mtime)}";
 
     // One that was left behind would damage the copy.
     private static async Task<Entry?> FindLogAsync(IStore to, TreePath path, CancellationToken cancellation) =>
@@ -254,10 +254,16 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     }
 
     // Other faults pass, and the next run gets the newest state.
-    private static bool IsDamage(StoreException failure) => failure.IsMalformed || failure.Fault == StoreFault.Other;
+    internal static bool IsDamage(StoreException failure) => failure.IsMalformed || failure.Fault == StoreFault.Other;
+
+    private ValueTask<HeldState?> FetchFirstAsync(
+        IAsyncEnumerable<HeldState> states,
+        TreePath path,
+        CancellationToken cancellation
+    ) => states.FirstOrDefaultAsync((one, token) => TryFetchAsync(one.Store, one.State, path, token), cancellation);
 
     /// <summary>Fetches a state unless it is damaged. Copies keep a damaged database that is still in use.</summary>
-    private async ValueTask<bool> TryFetchAsync(IStore from, Entry state, CancellationToken cancellation)
+    private async ValueTask<bool> TryFetchAsync(IStore from, Entry state, TreePath path, CancellationToken cancellation)
     {
         if (await to.StatAsync(Fetched, cancellation) is { } left)
             await to.DeleteAsync(left, cancellation);
@@ -296,9 +302,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             await to.DeleteAsync(file, cancellation);
             return false;
         }
-        await to.GetCapability<IMovingStore>()!.MoveAsync(file, state.Path.Parent, cancellation);
+        await to.GetCapability<IMovingStore>()!.MoveAsync(file, path, cancellation);
         return true;
     }
-
-    private sealed record HeldState(CopyHolder Holder, IStore Store, Entry State);
 }

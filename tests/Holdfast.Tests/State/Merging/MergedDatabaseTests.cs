@@ -710,6 +710,30 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Theory]
+    [InlineData("b.db", "012560124563201")]
+    [InlineData("b.db", "0125601")]
+    [InlineData("a.db", "012560124563201")]
+    public void A_game_with_few_different_moves_is_told_from_another_with_its_key(string file, string moves)
+    {
+        Source("a.db", Schema + "INSERT INTO games (game_id) VALUES ('1');" + Moves("3344556012601"));
+        _lab.Merge();
+        var merged = _lab.Content();
+
+        Source(
+            file,
+            (file == "a.db" ? "DELETE FROM moves;" : Schema + "INSERT INTO games (game_id) VALUES ('1');")
+                + Moves(moves)
+        );
+        _lab.Merge();
+
+        Assert.Matches("1: another game was merged with its key", Assert.Single(_lab.Rejected));
+        Assert.Equal(merged, _lab.Content());
+
+        static string Moves(string all) =>
+            string.Concat(all.Select((move, n) => $"INSERT INTO moves VALUES ('1', {n}, '{move}', NULL);"));
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(6)]
     public void A_cleanup_in_batches_leaves_the_merged_game_whole(int batch)

@@ -1,0 +1,68 @@
+using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Kinds.Consolidate;
+
+/// <summary>A content of a file on a holder. Its path is <c>FILE/MTIME</c>.</summary>
+internal sealed record HeldState(CopyHolder Holder, IStore Store, Entry State);
+
+/// <summary>The contents that all holders have of the files at the top of a tree. Their stores stay open.</summary>
+internal sealed class HeldStates : IAsyncDisposable
+{
+    private readonly List<IStore> _opened = [];
+    private readonly List<HeldState> _states = [];
+
+    /// <summary>A holder with a copy that cannot be read; null for none.</summary>
+    public (string Holder, string Cause)? Away { get; private set; }
+
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
+    public static async Task<HeldStates> ListAsync(IAbsentCopies cluster, string tree, CancellationToken cancellation)
+    {
+        var held = new HeldStates();
+        try
+        {
+            foreach (var holder in await cluster.FindHoldersAsync(tree, cancellation))
+                await held.AddAsync(holder, cancellation);
+            return held;
+        }
+        catch
+        {
+            await held.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>The states with some file names and modification times, by file, the newest first.</summary>
+    public IEnumerable<IGrouping<TreePath, HeldState>> OfFiles(Func<string, long, bool> isWanted) =>
+        _states
+            .Where(one => isWanted(one.State.Path.Parent.ToString(), one.State.Mtime))
+            .OrderByDescending(one => one.State.Mtime)
+            .GroupBy(one => one.State.Path.Parent);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var store in _opened)
+            await store.DisposeAsync();
+    }
+
+    private async Task AddAsync(CopyHolder holder, CancellationToken cancellation)
+    {
+        try
+        {
+            if (await holder.OpenStates(cancellation) is not { } store)
+                return;
+            _opened.Add(store);
+            await foreach (var state in store.ListAsync(ListRequest.Everything, cancellation))
+            {
+                if (state.Path.Depth == 2)
+                    _states.Add(new HeldState(holder, store, state));
+            }
+        }
+        catch (StoreException e)
+        {
+            Away ??= holder.IsKnown ? (holder.Name, e.Cause) : null;
+        }
+    }
+}
