@@ -37,8 +37,8 @@ internal static class SharedData
 
     /// <summary>
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
-    /// that keeps copies of the share keeps copies of them too. The tree has all files at the top of the store, except those
-    /// of other jobs: a merged database may have been renamed. It has the directories too, unless the store has other uses.
+    /// that keeps copies of the share keeps copies of them too. The tree has all of the store except the databases of other
+    /// jobs. If the store has other uses, it has only the databases at its top: a merged one may have been renamed.
     /// </summary>
     public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters)> MergedShares(HoldfastConfig config)
     {
@@ -49,7 +49,8 @@ internal static class SharedData
             var others = jobs.Where(other => other != job && MergedStoreOf(config, other) == store && MergedTreeOf(config, other) is not null);
             var isFirst = jobs.First(other => MergedStoreOf(config, other) == store) == job;
             string[] directories = isFirst && IsOnlyMergedInto(config, store) ? [] : ["- */"];
-            yield return (store with { Share = name, Parts = 1 }, [.. directories, "- /.*", $"+ /{PatternOf(job)}", .. others.Select(other => $"- /{PatternOf(other)}")]);
+            string[] rest = IsOnlyMergedInto(config, store) ? [] : [$"+ /{PatternOf(job)}*", "+ /*.db*", "+ /*.sqlite*", "- *"];
+            yield return (store with { Share = name, Parts = 1 }, [.. directories, "- /.*", $"+ /{PatternOf(job)}", .. others.Select(other => $"- /{PatternOf(other)}"), .. rest]);
         }
 
         static string PatternOf(JobConfig job) => MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;

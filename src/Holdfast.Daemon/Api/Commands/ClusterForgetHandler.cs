@@ -52,7 +52,8 @@ internal static class ClusterForgetHandler
         if (nodes.Values.FirstOrDefault(node => node.Name == name || node.Id == name) is { } known) return known.Id;
         // Nodes that were revoked, or that joined another registry, are known by their data alone.
         var trees = (await registry.TreesAsync(call.Services.Time.GetUtcNow(), cancellation)).Where(tree => !nodes.ContainsKey(tree.Tree.Node)).ToList();
-        if (trees.Where(tree => tree.OriginName == name).Select(tree => tree.Tree.Node).Distinct(StringComparer.Ordinal).ToArray() is [var named]) return named;
+        var held = CopyRuns.ReadCopies(call.Services.Config).Where(copy => CopyRuns.NodeNameOf(copy) == name).Select(copy => copy.Node).ToList();
+        if (trees.Where(tree => tree.OriginName == name || held.Contains(tree.Tree.Node)).Select(tree => tree.Tree.Node).Distinct(StringComparer.Ordinal).ToArray() is [var named]) return named;
         var others = trees.Select(tree => tree.Tree.Node).Distinct(StringComparer.Ordinal).ToArray();
         var start = CopyRuns.ParseNodeDirectory(name).Id;
         return others.Where(id => start.Length >= ClusterNode.ShortIdLength && id.StartsWith(start, StringComparison.Ordinal)).ToArray() is [var found] ? found

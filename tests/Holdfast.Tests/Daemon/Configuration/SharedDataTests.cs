@@ -21,6 +21,24 @@ public sealed class SharedDataTests
     public void Copies_are_recognized_by_their_directories(string copy, string? original) =>
         Assert.Equal(original, SharedData.OriginalOf("games", TreePath.From(copy))?.ToString());
 
+    [Theory]
+    [InlineData("canon", "merged.db", true)]
+    [InlineData("canon", "ratings.json", true)]
+    [InlineData("copies", "merged.db", true)]
+    [InlineData("copies", "merged.db.old", true)]
+    [InlineData("copies", "2026.sqlite3", true)]
+    [InlineData("copies", "disk.img", false)]
+    public void Only_databases_go_with_the_merged_ones_from_a_store_for_copies(string store, string file, bool isCopied)
+    {
+        var config = Reading.Good(
+            "stores:\n  copies: { kind: local, path: /srv/copies }\n  canon: { kind: local, path: /srv/canon }\njobs:\n"
+            + $"  keep: {{ kind: replicate, shares: games, to: copies }}\n  {Merge.Replace("key:", $"to: {store}, key:", StringComparison.Ordinal)}\n");
+
+        var filters = new FilterSet(Assert.Single(SharedData.MergedShares(config)).Filters.Select(rule => FilterRule.Parse(rule, "")));
+
+        Assert.Equal(isCopied, filters.DecideFromRoot(TreePath.From(file), false).Included);
+    }
+
     [Fact]
     public void A_share_is_the_store_that_has_it_and_its_copies_in_the_others()
     {

@@ -120,8 +120,9 @@ public sealed class DatabaseMergerTests : IDisposable
     [Fact]
     public void Of_two_recordings_of_a_game_the_more_complete_one_stays_whatever_comes_first()
     {
-        _lab.Create("a.db", 5, new Game("1", 5) { Note = "a" }, new Game("2", 9) { Note = "a" }, new Game("3", 4) { Note = "a" });
-        _lab.Create("b.db", 1, new Game("1", 8) { Note = "b" }, new Game("2", 3) { Note = "b" }, new Game("3", 4) { Note = "b" });
+        static Game Recording(string id, int moves, string note) => new(id, moves) { Note = note, Status = Game.Dated };
+        _lab.Create("a.db", 5, Recording("1", 5, "a"), Recording("2", 9, "a"), Recording("3", 4, "a"));
+        _lab.Create("b.db", 1, Recording("1", 8, "b"), Recording("2", 3, "b"), Recording("3", 4, "b"));
         using var other = new MergeFixture();
         File.Copy(_lab.From("a.db"), other.From("a.db"));
         File.Copy(_lab.From("b.db"), other.From("b.db"));

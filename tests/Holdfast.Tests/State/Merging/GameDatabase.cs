@@ -6,6 +6,9 @@ namespace Holdfast.Tests.State.Merging;
 /// <summary>A game to be recorded.</summary>
 internal sealed record Game(string Id, int Moves)
 {
+    /// <summary>A status with a time, which shows that recordings with other moves are of one game.</summary>
+    public const string Dated = "completed 2026-01-01 10:00:00";
+
     public string Board { get; init; } = "hex8";
 
     public int Players { get; init; } = 2;
