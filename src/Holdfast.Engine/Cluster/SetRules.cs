@@ -146,14 +146,29 @@ public static class SetRules
             return $"files changed {HumanFormat.Time(report.Quiet)} ago";
         if (report.IsBeingChecked)
             return "its files are being checked";
-        var hasOldMarker = marker is not null && set.NewestChanged == present?.NewestChanged && set.Id != present.Id;
-        if (hasOldMarker && report.Backdated is { } late)
+        if (
+            marker is not null
+            && report.Backdated is { } late
+            && present is not null
+            && MayBeMixed(set, present, marker)
+        )
             return $"{late} was put there after {marker}; write that again once the set is complete";
         var last = set.Names.FirstOrDefault(file => file.Path == set.Newest)?.Mtime;
         var newest = set.Names.Where(file => last is not null && file.Mtime == last).Select(file => file.Path);
         return marker is null || newest.Append(set.Newest).Any(path => path?[(path.LastIndexOf('/') + 1)..] == marker)
             ? null
             : $"its newest file is {set.Newest}, not {marker}";
+    }
+
+    // A program that copies a set with its times, such as rsync, may bring the marker first and then be interrupted.
+    private static bool MayBeMixed(FileSet set, FileSet present, string marker)
+    {
+        var before = present.Names.ToLookup(file => file.Path, file => (file.Size, file.Mtime), StringComparer.Ordinal);
+        var isPartlyReplaced = set
+            .Names.Where(file => before.Contains(file.Path) && Path.GetFileName(file.Path) != marker)
+            .GroupBy(file => Path.GetExtension(file.Path), file => before[file.Path].Contains((file.Size, file.Mtime)))
+            .Any(kind => kind.Distinct().Count() > 1);
+        return set.Id != present.Id && (set.NewestChanged == present.NewestChanged || isPartlyReplaced);
     }
 
     /// <summary>The stores that are to have a set. A rented machine that has vanished needs none.</summary>

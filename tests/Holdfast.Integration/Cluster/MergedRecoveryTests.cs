@@ -174,9 +174,9 @@ public sealed class MergedRecoveryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("second")]
-    [InlineData("own")]
-    public async Task A_machine_that_was_rolled_back_gets_the_version_with_its_lost_edits(string holder)
+    [InlineData("second", false)]
+    [InlineData("own", true)]
+    public async Task A_machine_that_was_rolled_back_gets_the_version_with_its_lost_edits(string holder, bool isEdited)
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
         var hub = await StartHubAsync(BucketAt(server), holder);
@@ -196,6 +196,12 @@ public sealed class MergedRecoveryTests : IDisposable
             "cd \"$1\"; rm -r canon/all.db ../state; tar -xf snapshot.tar canon; tar -xf snapshot.tar -C .. state",
             hub.At("")
         );
+        // The application is first after the rollback, and its lost edit came some seconds after the snapshot.
+        if (isEdited)
+            Shell.Run(
+                "cd \"$1\"; touch canon/all.db; for f in ../state/registry.db*; do touch -r $f -d '-5 seconds' $f; done",
+                hub.At("")
+            );
         await hub.StartAsync();
 
         await UntilMergedAsync(hub, Kept);

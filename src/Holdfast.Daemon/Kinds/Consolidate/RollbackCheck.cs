@@ -17,17 +17,23 @@ internal sealed class RollbackCheck
     // A power cut can take the last writes of the registry.
     private static readonly TimeSpan Unflushed = TimeSpan.FromMinutes(1);
 
+    // Otherwise it lacks only what a daemon did just before it was killed.
+    private static readonly TimeSpan Unreported = TimeSpan.FromSeconds(3);
+
     // For so long after the start, holders that are away are asked again.
     private static readonly TimeSpan Patience = TimeSpan.FromHours(1);
     private readonly TimeProvider _time;
     private readonly DateTime _started;
     private readonly DateTime _lastRan;
     private readonly Dictionary<string, DateTime[]> _written;
+    private readonly TimeSpan _doubt;
     private bool _isDone;
 
     private RollbackCheck(DateTime lastRan, string directory, JobConfig job, TimeProvider time)
     {
         (_lastRan, _time, _started) = (lastRan, time, time.GetUtcNow().UtcDateTime - Coarse);
+        // Timestamps count from the start of the system.
+        _doubt = _started - time.GetElapsedTime(0) < lastRan ? Unreported : Unflushed;
         var files = new DirectoryInfo(directory).EnumerateFiles("*", new EnumerationOptions());
         _written = files
             .Where(file => MergeRecord.RuleOf(job).Into.Matches(file.Name))
@@ -69,7 +75,7 @@ internal sealed class RollbackCheck
         && written < _started
         && _written.TryGetValue(name, out var own)
         && !own.Contains(written)
-        && (written > own.Max() || written > _lastRan + Unflushed);
+        && (written > own.Max() || written > _lastRan + _doubt);
 
     private static DateTime[] TimesOf(string database) =>
         [.. ((string[])["", "-wal", "-journal"]).Select(suffix => File.GetLastWriteTimeUtc(database + suffix))];

@@ -94,6 +94,14 @@ public sealed class SetScannerTests : IDisposable
         AfterAll(() => Change(scanner, "_SUCCESS"));
         Assert.Null(await ExplainAsync());
 
+        // A copy that brings a new marker first, and then one file after the other.
+        foreach (var (name, isMixed) in ((string, bool)[])[("a.bin", true), ("b.bin", false)])
+        {
+            AfterAll(() => Change(scanner, name));
+            File.SetLastWriteTimeUtc(Path.Combine(_directory.Path, name), DateTime.UtcNow.AddMinutes(-4));
+            Assert.Equal(isMixed, await ExplainAsync() is not null);
+        }
+
         async Task<string?> ExplainAsync() =>
             SetRules.Explain(await LookAsync(scanner), TimeSpan.Zero, "_SUCCESS", first);
 
