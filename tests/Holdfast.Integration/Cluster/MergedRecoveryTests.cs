@@ -156,6 +156,38 @@ public sealed class MergedRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task An_old_merged_database_that_was_used_again_gets_the_last_copy_beside_it()
+    {
+        await using var server = await HandlerServer.StartAsync(_bucket);
+        var hub = await StartHubAsync(BucketAt(server), holder: "own");
+        await MergeAndPruneAsync(hub);
+        await UntilMergedAsync(hub, Kept);
+        ClusterMachine.Run("sqlite3", hub.At("canon", "all.db"), $".backup '{hub.At("old.db")}'");
+        ClusterMachine.Run(
+            "sqlite3",
+            "-cmd",
+            ".timeout 60000",
+            hub.At("canon", "all.db"),
+            "DELETE FROM games WHERE id = '2'"
+        );
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
+
+        await RecoverAsync(
+            hub,
+            () => File.WriteAllBytes(hub.At("canon", "all.db"), File.ReadAllBytes(hub.At("old.db")))
+        );
+
+        await UntilMergedAsync(hub, Kept);
+        Assert.Contains(
+            "differs from its last copy",
+            (await hub.RunAsync("findings")).Output,
+            StringComparison.Ordinal
+        );
+        var beside = Assert.Single(Directory.GetFiles(hub.At("canon"), "all.db.2*"));
+        Assert.Equal($"{Kept - 1}", Shell.Run("sqlite3 \"$1\" 'SELECT count(*) FROM games'", beside).Trim());
+    }
+
+    [Fact]
     public async Task A_renamed_database_is_continued_from_its_last_state()
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
@@ -214,6 +246,8 @@ public sealed class MergedRecoveryTests : IDisposable
         File.Move(later, hub.At("canon", "all.db"), overwrite: true);
         (await hub.RunAsync("run", "merge")).Ended(0);
         await UntilMergedAsync(hub, Kept - 1);
+        (await hub.RunAsync("stores", "take-over", "own")).Ended(0);
+        (await hub.RunAsync("cluster", "wait")).Ended(0);
     }
 
     [Fact]

@@ -16,6 +16,7 @@ internal static class StoresHandler
         if (call.Request.Args is ["retire", var store, var disk]) return await RetireAsync(call, store, disk, cancellation);
         if (call.Request.Args is not ["forget" or "test" or "take-over" or "release", var name]) throw new UsageException("stores: use 'stores test NAME', 'stores forget NAME', 'stores take-over NAME', 'stores release NAME' or 'stores retire NAME DISK'");
         var isMerged = call.Request.Args[0] == "forget" && name is ['/', ..];
+        if (call.Request.Args[0] == "take-over") call = call with { Services = call.Services.WithCopies() };
         if (!isMerged && call.Services.Config.FindStore(name) is null)
             throw new UsageException($"stores: unknown store '{name}'. Stores: {string.Join(", ", call.Services.Config.Stores.Select(s => s.Name))}");
         if (call.Request.Args[0] == "test") return await TestAsync(call, name, cancellation);
@@ -59,7 +60,14 @@ internal static class StoresHandler
 
     private static async Task<ExitCode> TakeOverAsync(CommandCall call, string name, CancellationToken cancellation)
     {
-        var row = await new TakeOver(call.Services.State, call.Services.Config.StateDirectory, call.Services.OpenAsync, call.Services.Log).RunAsync(name, call.Has("dry-run"), cancellation);
+        var takeOver = new TakeOver(call.Services.State, call.Services.Config.StateDirectory, call.Services.OpenAsync, call.Services.Log);
+        var row = await takeOver.RunAsync(name, call.Has("dry-run"), cancellation);
+        // Each copy of a share in it has a writer of its own.
+        foreach (var copy in call.Services.Config.Stores.Where(store => store.Name.StartsWith($"{name}/", StringComparison.Ordinal)))
+        {
+            if (await takeOver.RunAsync(copy.Name, call.Has("dry-run"), cancellation) is { TakesOver: true } taken)
+                row = row.TakesOver ? row with { Message = $"{row.Message}; also {copy.Name}" } : taken with { Store = name };
+        }
         if (row.TakesOver && !call.Has("dry-run")) await call.NoteAsync("take over", name);
         await call.RowAsync(row, RowJson.Default.TakeOverRow, cancellation);
         return ExitCode.Done;

@@ -38,9 +38,9 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         var to = await run.LockDestinationAsync(cancellation);
         var last = MergeRecord.Read(config, run.Job);
-        var recovery = RecoveryOf(run, to, last);
         var isRecovered = RecoveredMachine.IsAwaited(config, run.Job);
-        var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(isRecovered, cancellation);
+        var recovery = RecoveryOf(run, to, last, isRecovered);
+        var obstacle = recovery is null || MergeRecord.Exists(config, run.Job) ? null : await recovery.BeginAsync(cancellation);
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
         if (recovery is not null && !isRecovered && await WasRolledBackAsync(run.Job, recovery, cancellation))
             search = BeginSearch(run.Job, _rollbacks[run.Job.Name]!.LastRan);
@@ -130,9 +130,9 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         catch (RegistryException) { return false; }
     }
 
-    private MergedRecovery? RecoveryOf(JobRun run, IStore to, MergeRecord? last) =>
+    private MergedRecovery? RecoveryOf(JobRun run, IStore to, MergeRecord? last, bool isRecovered) =>
         Cluster is null || run.Record.Trigger == RunTrigger.Plan || SharedData.MergedTreeOf(config, run.Job) is not { } tree ? null
-            : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, Protected = [.. last?.Targets ?? []] };
+            : new MergedRecovery(Cluster, stores, run.Job, tree, to) { IsApproved = run.Record.ApprovedDigest == WithoutCopies, IsRecovered = isRecovered, Protected = [.. last?.Targets ?? []] };
 
     // The merged databases lack what changed since the run before their copy.
     private CopySearch BeginSearch(JobConfig job, long? copied)

@@ -41,6 +41,9 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
 
     public required bool IsApproved { get; init; }
 
+    /// <summary>Whether this machine has not merged since it took the place of a lost one.</summary>
+    public required bool IsRecovered { get; init; }
+
     /// <summary>The merged databases that must not be begun again: those of the last run, and the fetched ones.</summary>
     public required HashSet<string> Protected { get; init; }
 
@@ -48,12 +51,12 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     public List<MergeReport> Notices { get; } = [];
 
     /// <summary>Fetches all of them and the files beside them, on a machine that has not merged before.</summary>
-    public async Task<MergeObstacle?> BeginAsync(bool isRecovered, CancellationToken cancellation)
+    public async Task<MergeObstacle?> BeginAsync(CancellationToken cancellation)
     {
         var into = MergeRecord.RuleOf(job).Into;
         var hasNone = !await HasAnyAsync(into, cancellation);
         var obstacle = await RunAsync(_ => true, hasNone, cancellation);
-        return obstacle is null && isRecovered && hasNone && Newest is null && !IsApproved
+        return obstacle is null && IsRecovered && hasNone && Newest is null && !IsApproved
             ? new MergeObstacle(
                 "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
                     + $"had one, or put them into {to.Facts.Location}. An approval merges the sources again, without the application's edits",
@@ -87,19 +90,32 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         var lost = held.OfFiles(check.IsLost).ToList();
         foreach (var same in lost)
         {
-            var beside = RecoveredMachine.NameBeside(same.Key, same.First().State.Mtime);
-            var fetched = await to.StatAsync(beside, cancellation) is null
-                ? await FetchFirstAsync(same.ToAsyncEnumerable(), beside, cancellation)
-                : same.First();
-            var remedy = fetched is null
-                ? "its later copies are damaged"
-                : $"{beside} is the version of {TimeOf(fetched.State.Mtime)} from {fetched.Holder.Name}";
+            var remedy = await FetchBesideAsync(same.Key, same.ToAsyncEnumerable(), cancellation);
             var notice =
                 $"was rolled back with this machine, and lacks the edits after {TimeOf(check.LastRan)}; {remedy}";
             Notices.Add(new() { Merged = same.Key.ToString(), Notice = notice });
         }
         check.End(isOpen: lost.Count == 0 && held.Away is not null);
         return lost.Count > 0;
+    }
+
+    /// <returns>What a person has to know about the fetched file.</returns>
+    private async Task<string> FetchBesideAsync(
+        TreePath path,
+        IAsyncEnumerable<HeldState> states,
+        CancellationToken cancellation
+    )
+    {
+        await foreach (var (holder, store, state) in states.WithCancellation(cancellation))
+        {
+            var beside = RecoveredMachine.NameBeside(path, state.Mtime);
+            if (
+                await to.StatAsync(beside, cancellation) is not null
+                || await TryFetchAsync(store, state, beside, cancellation)
+            )
+                return $"{beside} is the version of {TimeOf(state.Mtime)} from {holder.Name}";
+        }
+        return "its copies are damaged";
     }
 
     private static string TimeOf(long modified) =>
@@ -192,12 +208,28 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             return new MergeObstacle(recreated, IsQuestion: false);
         // One that the application has rebuilt without the tables of Holdfast has most of its size.
         if (!_lost.Contains(name) && !(own.Size < state.Size / 2 && await IsUnmergedAsync(to, own, cancellation)))
-            return Math.Max(own.Mtime, log?.Mtime ?? 0) < state.Mtime
-                ? new MergeObstacle(
+        {
+            var written = Math.Max(own.Mtime, log?.Mtime ?? 0);
+            if (written < state.Mtime)
+                return new MergeObstacle(
                     $"{holder.Name} has a newer copy of {path}; {away} to get that copy, or touch it to keep it",
                     IsQuestion: false
-                )
-                : null;
+                );
+            // A later time does not show that it has the edits of the copy: it may be an old file that was used again.
+            if (IsRecovered && written != state.Mtime && own.Mtime != state.Mtime)
+            {
+                var remedy = await FetchBesideAsync(path, merged, cancellation);
+                Notices.Add(
+                    new()
+                    {
+                        Merged = name,
+                        Notice =
+                            $"differs from its last copy, and lacks edits if it comes from an earlier backup; {remedy}",
+                    }
+                );
+            }
+            return null;
+        }
         if (!IsApproved)
             return new MergeObstacle(
                 $"{recreated}. Approve to merge into it as it is, without the application's edits",
