@@ -308,7 +308,9 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     {
         if (_copy is not { Position: not null, Lost.Count: 0 }) return TimeSpan.Zero;
         var patience = isOrigin ? Patience : Detour;
-        return _copy.Missing.Count == 0 ? patience : TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, 0, patience.Ticks));
+        // The last problem is reported until an attempt has ended.
+        if (_copy.Missing.Count == 0) return isOrigin && _lastProblem is not null ? TimeSpan.Zero : patience;
+        return TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, 0, patience.Ticks));
     }
 
     // What changed and what is missing; everything once an hour.

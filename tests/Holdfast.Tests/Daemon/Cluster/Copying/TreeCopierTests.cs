@@ -59,6 +59,24 @@ public sealed class TreeCopierTests : CopyFixture
         await copying;
     }
 
+    [Fact]
+    public async Task A_problem_ends_when_the_origin_answers_again_although_nothing_has_changed()
+    {
+        Write("games", "one", minute: 1);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copying = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, new Lines())).RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.Report().Any(copy => copy.Session is not null), "the first run to end");
+        network.HasVanished = true;
+        await AdvanceUntilAsync(() => Copies.Report().Any(copy => copy.Problem is not null), "the problem");
+
+        (network.Waits, network.HasVanished) = (true, false);
+
+        await AdvanceUntilAsync(() => Copies.Report().All(copy => copy.Problem is null), "the problem to end");
+        await end.CancelAsync();
+        await copying;
+    }
+
     [Theory]
     [InlineData(StoreFault.Other)]
     [InlineData(StoreFault.Transient)]
@@ -541,7 +559,7 @@ public sealed class TreeCopierTests : CopyFixture
     /// <summary>One node with a directory, which can be missing.</summary>
     private sealed class Network(string directory) : IPeerNetwork
     {
-        private bool _hasVanished;
+        public bool HasVanished { get; set; }
 
         public bool IsThere { get; set; }
 
@@ -551,7 +569,7 @@ public sealed class TreeCopierTests : CopyFixture
         public int Asked { get; private set; }
 
         /// <summary>Whether it answers only when something has changed.</summary>
-        public bool Waits { get; init; } = true;
+        public bool Waits { get; set; } = true;
 
         public long Generation { get; set; } = 1;
 
@@ -573,7 +591,7 @@ public sealed class TreeCopierTests : CopyFixture
         {
             if (node == "holder" && Holder is { } held) return ValueTask.FromResult<IStore>(LocalStore.Open(tree.Share, held.Directory, new LocalStoreOptions()));
             if (!IsThere) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
-            (Basis, _hasVanished) = (basis, VanishesWhenRead);
+            (Basis, HasVanished) = (basis, VanishesWhenRead);
             var store = new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults);
             return ValueTask.FromResult<IStore>(Disk is null ? store : new OnDisk(store, Disk));
         }
@@ -582,8 +600,8 @@ public sealed class TreeCopierTests : CopyFixture
         {
             Asked++;
             if (node == "holder" && Holder is { } held) return new TreeChanges(held.Position, Scope.All) { IsOfCopy = true };
-            if (_hasVanished) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the node cannot be reached");
-            if (after?.Generation == Generation && !Waits) return new TreeChanges(after, Scope.Of([]));
+            if (HasVanished) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the node cannot be reached");
+            if (after?.Generation == Generation && (!Waits || patience == TimeSpan.Zero)) return new TreeChanges(after, Scope.Of([]));
             if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
             return new TreeChanges(new TreePosition("session", Generation), Scope.All);
         }
