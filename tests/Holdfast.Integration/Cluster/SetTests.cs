@@ -163,6 +163,30 @@ public sealed class SetTests : IDisposable
         Assert.Equal("7", Shell.Run("sqlite3 \"$1\" 'SELECT * FROM shards'", trainer.At("sets", "current", "index.db")).Trim());
     }
 
+    [Fact]
+    public async Task A_set_with_a_damaged_database_needs_approval()
+    {
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              training: { kind: local, path: "{data}/training", share: training }
+              sets: { kind: local, path: "{data}/sets", receive: training }
+            jobs:
+              sets: { kind: distribute, from: training, to: sets, quiet: 2s, every: 2s }
+            """);
+        Directory.CreateDirectory(hub.At("sets"));
+        Write(hub, "first");
+        ClusterMachine.Run("sqlite3", hub.At("training", "index.db"), "CREATE TABLE shards AS VALUES (7)");
+        Shell.Run("dd if=/dev/zero of=\"$1\" bs=4096 seek=1 count=1 conv=notrunc", hub.At("training", "index.db"));
+        (await hub.RunAsync("cluster", "init", "--name", "hub")).Ended(0);
+        await hub.StartAsync();
+
+        var run = (await hub.RunAsync("run", "sets", "--once")).Ended(3);
+
+        Assert.Contains("damaged-set: index.db", run.Output + run.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(hub.At("sets", "current")));
+    }
+
     private ClusterMachine Node(string name, string label)
     {
         var machine = _scene.Make(name, $$"""

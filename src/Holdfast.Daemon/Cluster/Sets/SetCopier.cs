@@ -120,7 +120,11 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
             // Space is missing here. Everything else may go better with another node.
             var isFull = run.State == RunState.Refused || run.Reasons.HasFlag(RunReasons.FreeSpace);
             var failed = isFull ? place.Name : tree.Facts.Name;
-            if (run.State != RunState.Succeeded) throw new StoreException(failed, TreePath.Root, StoreFault.Unavailable, run.Message ?? "the copy is not complete");
+            if (run.State != RunState.Succeeded)
+            {
+                var first = await scratch.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(one => one.Kind == OutcomeKind.Failed, cancellation);
+                throw new StoreException(failed, TreePath.Root, StoreFault.Unavailable, first?.Message ?? run.Message ?? "the copy is not complete");
+            }
             var pair = await scratch.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation);
             var rows = pair is null ? AsyncEnumerable.Empty<BaselineEntry>() : scratch.Baselines.ReadAsync(pair, Scope.All, cancellation);
             hashes = await SetHashes.OfAsync(rows, SetDirectory.Incoming, cancellation);

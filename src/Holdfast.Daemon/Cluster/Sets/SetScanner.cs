@@ -132,7 +132,7 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
         {
             if (entry.Kind is not (EntryKind.File or EntryKind.Symlink))
                 return;
-            if (files.Count < maxNames || !entry.IsFile || DataFileCheck.Covers(entry))
+            if (files.Count < maxNames || !entry.IsFile || HasCheck(entry))
                 Track(entry).IsAmongOldest = false;
             var listed = now - time.GetElapsedTime(files.GetValueOrDefault(entry.Path)?.Listed ?? began, began);
             if (OrderOf(entry, listed) is var order && !(order.CompareTo(last?.Order ?? order) < 0))
@@ -153,7 +153,7 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
                     : new TrackedFile(entry, time.GetTimestamp())
                     {
                         Listed = began,
-                        IsChecked = share.IsRemote || !DataFileCheck.Covers(entry),
+                        IsChecked = share.IsRemote || !HasCheck(entry),
                         FirstHash =
                             (known?.Entry.Size, known?.Entry.Mtime) == (entry.Size, entry.Mtime)
                                 ? known!.FirstHash
@@ -185,12 +185,8 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
             {
                 try
                 {
-                    store ??= await OpenAsync(cancellation);
-                    var damage = await DataFileCheck.FindDamageAsync(store, file.Entry, cancellation);
-                    (file.Damage, file.IsChecked) = (
-                        damage is null ? null : $"{file.Entry.Path} is damaged: {damage}",
-                        true
-                    );
+                    store ??= await share.OpenAsync(cancellation);
+                    (file.Damage, file.IsChecked) = (await FindDamageAsync(store, file.Entry, cancellation), true);
                 }
                 // The next listing has the file as it is now.
                 catch (PreconditionFailedException)
@@ -209,6 +205,19 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
                 await store.DisposeAsync();
         }
         return problem;
+    }
+
+    private static bool HasCheck(Entry entry) => DataFileCheck.Covers(entry) || DatabaseChecks.Covers(entry);
+
+    private async Task<string?> FindDamageAsync(IStore store, Entry file, CancellationToken cancellation)
+    {
+        if (DatabaseChecks.Covers(file))
+            return await share.Checks.FindDamageAsync(store, file, cancellation) is { } cause
+                ? $"{file.Path}: {cause}"
+                : null;
+        return await DataFileCheck.FindDamageAsync(store, file, cancellation) is { } damage
+            ? $"{file.Path} is damaged: {damage}"
+            : null;
     }
 
     // Reproducible exports give all files one time. Only their contents tell whether they have changed.

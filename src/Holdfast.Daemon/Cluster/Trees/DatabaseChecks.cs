@@ -14,13 +14,14 @@ internal sealed class DatabaseChecks
     private const int MaxKnown = 100_000;
     private readonly ConcurrentDictionary<TreePath, (ulong Inode, long Mtime, long Ctime)> _intact = new();
 
+    public static bool Covers(Entry entry) => entry.IsFile && DatabaseFiles.HasEnding(entry.Path.Name);
+
     /// <returns>What is wrong with a file; null if it is intact, in use or no database.</returns>
     public async Task<string?> FindDamageAsync(IStore share, Entry file, CancellationToken cancellation)
     {
         var state = (file.Inode, file.Mtime, file.Ctime);
         if (
-            !file.IsFile
-            || !DatabaseFiles.HasEnding(file.Path.Name)
+            !Covers(file)
             || _intact.GetValueOrDefault(file.Path) == state
             || share.GetCapability<IFormatCheckingStore>() is not { } formats
         )

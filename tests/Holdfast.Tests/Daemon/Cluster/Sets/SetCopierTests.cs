@@ -7,6 +7,7 @@ using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.TestKit;
+using Holdfast.TestKit.Stores;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Daemon.Cluster.Sets;
@@ -149,6 +150,21 @@ public sealed class SetCopierTests : IAsyncDisposable
         }
         Assert.Equal([Path.Combine(first, "cache", "index")], Directory.GetFiles(first, "*", SearchOption.AllDirectories));
         Assert.Equal(5, Directory.GetDirectories(In("sets", "sets")).Length);
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_copied_is_named()
+    {
+        Write("good", "good");
+        Write("bad", "bad");
+        var faults = new Faults();
+        faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("bad"));
+        var (copier, delivery) = (new SetCopier(_config, _state, _stores, () => "run", _time), await DeliveryAsync());
+
+        var failure = await Assert.ThrowsAsync<StoreException>(() => copier.ReceiveAsync(_config.FindStore("sets")!, delivery, "training@hub",
+            async (_, token) => new FaultyStore(await _stores.OpenAsync("training", null, writable: false, token), faults), Cancellation));
+
+        Assert.Contains("bad", failure.Cause, StringComparison.Ordinal);
     }
 
     [Fact]
