@@ -55,7 +55,7 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
             throw new CaptureException(
                 CaptureFault.Busy,
                 "no journal beside it shows whether a transaction is half written; "
-                    + "close its application, or let it use WAL mode"
+                    + "close its application, let it use WAL mode, or accept that risk with 'databases: as-files' in its store"
             );
         }
 
