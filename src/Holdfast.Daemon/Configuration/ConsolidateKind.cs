@@ -43,11 +43,13 @@ internal static class ConsolidateKind
             [
                 Of.Value(
                     "key",
-                    new TextShape("a table and a column, such as games.game_id")
+                    new TextShape(
+                        "a table and a column, such as games.game_id, or several, such as games.host + games.id"
+                    )
                     {
                         IsValid = text => IsValid(() => MergeRule.ParseKey(text)),
                     },
-                    "Table whose rows are merged, and the column by which they are the same in several databases, such as games.game_id.",
+                    "Table whose rows are merged, and the column by which they are the same in several databases, such as games.game_id; or several, such as games.host + games.id.",
                     (options, key) => options with { Key = key }
                 ) with
                 {
@@ -90,7 +92,8 @@ internal static class ConsolidateKind
                     "tables",
                     new TextShape("a table, or a table and its column with the key, such as moves.game")
                     {
-                        IsValid = text => text.Split('.') is [{ Length: > 0 }] or [{ Length: > 0 }, { Length: > 0 }],
+                        IsValid = text =>
+                            text.Split('.') is [{ Length: > 0 }] || IsValid(() => MergeRule.ParseKey(text)),
                     },
                     "The other tables that are merged; `table.column` names the column that has the key.",
                     (options, tables) => options with { Tables = tables }
@@ -102,7 +105,7 @@ internal static class ConsolidateKind
                     "may-differ",
                     new TextShape("a table and a column, such as players.last_seen")
                     {
-                        IsValid = text => IsValid(() => MergeRule.ParseKey(text)),
+                        IsValid = text => text.Split('.') is [{ Length: > 0 }, { Length: > 0 }],
                     },
                     "Columns in which the same row may differ between databases; the first value stays.",
                     (options, columns) => options with { MayDiffer = columns }

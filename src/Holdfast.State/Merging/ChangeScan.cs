@@ -58,7 +58,7 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
     public void EnqueueAll()
     {
         source.Reader.ClearQueue(isDistinct: true);
-        var (number, key) = (_tree.Root.RowId, _tree.KeyName);
+        var (number, key) = (_tree.Root.RowId, _tree.KeyColumn.Of());
         var insert =
             $"INSERT OR IGNORE INTO {GameReader.Queue} (k) SELECT {key} FROM {_tree.Root.Quoted} NOT INDEXED WHERE {key} IS NOT NULL";
         if (number is null)
@@ -109,11 +109,12 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
         var (shape, _, link) = _tree.Tables[table];
         var rows = Invariant($"t{table}.{shape.RowId} BETWEEN ?1 AND ?2");
         var insert = $"INSERT OR IGNORE INTO {GameReader.Queue} (k) SELECT";
+        var key = _tree.KeyColumn.Of("t0");
         return KeyColumnOf(table) is { } column && link is not null
             ? Invariant(
                 $"{insert} {TableShape.Quote(column)} FROM {shape.Quoted} t{table} WHERE {rows} AND +{TableShape.Quote(column)} IS NOT NULL"
             )
-            : $"{insert} t0.{_tree.KeyName} {source.Reader.JoinGames(table)} WHERE {rows} AND +t0.{_tree.KeyName} IS NOT NULL";
+            : $"{insert} {key} {source.Reader.JoinGames(table)} WHERE {rows} AND +{key} IS NOT NULL";
     }
 
     // The column of a table that has the key of its game as the key table has it.

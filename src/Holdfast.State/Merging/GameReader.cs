@@ -173,11 +173,14 @@ internal sealed class GameReader
             for (var column = 0; column < width; column++)
                 row[column] =
                     column == repeated ? games[index]!.Key : SqlValue.Read(found, column + 2, _arena, _encoding);
-            if (table == 0)
-                games[index] = new Game(_rows, index, row[_tree.Key])
-                {
-                    IsAccepted = found.Int64(width + 2) != 0 || games[index] is { IsAccepted: true },
-                };
+            if (table > 0)
+                continue;
+            if (_tree.KeyColumn.Parts.Count > 0)
+                row[_tree.Key] = SqlValue.Read(found, width + 3, _arena, _encoding);
+            games[index] = new Game(_rows, index, row[_tree.Key])
+            {
+                IsAccepted = found.Int64(width + 2) != 0 || games[index] is { IsAccepted: true },
+            };
         }
     }
 
@@ -201,7 +204,7 @@ internal sealed class GameReader
     {
         var found = _connection
             .Prepare(
-                $"SELECT {_tree.KeyName} FROM {_tree.Root.Quoted} WHERE {TableShape.Quote(_tree.Root.Numbered!)} = ?1"
+                $"SELECT {_tree.KeyColumn.Of()} FROM {_tree.Root.Quoted} WHERE {TableShape.Quote(_tree.Root.Numbered!)} = ?1"
             )
             .Bind(1, number);
         var key = found.Step() ? SqlValue.Read(found, 0, _arena, _encoding) : default;
@@ -241,14 +244,18 @@ internal sealed class GameReader
     // The condition sees the key table alone, under its own name. A column may have a collation of the application.
     private string RootQuery()
     {
+        var key = _tree.KeyColumn;
         var columns = _tree.Root.Columns.Select(
-            (column, i) => Invariant($"{TableShape.Quote(column.Name)} COLLATE BINARY AS holdfast_{i}")
+            (column, i) =>
+                Invariant(
+                    $"{(i == _tree.Key && !key.IsStored ? "NULL" : TableShape.Quote(column.Name))} COLLATE BINARY AS holdfast_{i}"
+                )
         );
         var games =
             $"SELECT {NumberOf(_tree.Root)} AS holdfast_row, {string.Join(", ", columns)}, {_condition} AS holdfast_accepted FROM {_tree.Root.Quoted}";
-        return Invariant(
-            $"SELECT q.n, g.* FROM {Queue} q CROSS JOIN ({games}) g ON g.holdfast_{_tree.Key} = q.k WHERE q.n BETWEEN ?1 AND ?2"
-        );
+        var hasKey = key.Is("q.k", name => Invariant($"g.holdfast_{_tree.Root.IndexOf(name)}"));
+        var computed = key.Parts.Count > 0 ? ", q.k" : "";
+        return $"SELECT q.n, g.*{computed} FROM {Queue} q CROSS JOIN ({games}) g ON {hasKey} WHERE q.n BETWEEN ?1 AND ?2";
     }
 
     // Without an index that leads from a game to its rows, the table is read once for each batch.
@@ -261,7 +268,7 @@ internal sealed class GameReader
         var number = NumberOf(shape) is not "0" and var name ? Invariant($"t{table}.{name}") : "0";
         var from = IsFoundByIndex(table)
             ? JoinRows(table)
-            : $"{JoinGames(table)} CROSS JOIN {Queue} q ON q.k = +t0.{_tree.KeyName}";
+            : $"{JoinGames(table)} CROSS JOIN {Queue} q ON q.k = +{_tree.KeyColumn.Of("t0")}";
         return $"SELECT q.n, {number}, {string.Join(", ", columns)} {from} WHERE q.n BETWEEN ?1 AND ?2";
     }
 
@@ -270,7 +277,7 @@ internal sealed class GameReader
         var member = _tree.Tables[table];
         var join = Invariant($"CROSS JOIN {member.Shape.Quoted} t{table} ON");
         if (table == 0)
-            return $"FROM {Queue} q {join} q.k = t0.{_tree.KeyName}";
+            return $"FROM {Queue} q {join} {_tree.KeyColumn.Is("q.k", "t0")}";
         return _tree.HasKeyColumn(member)
             ? Invariant($"FROM {Queue} q {join} q.k = t{table}.{TableShape.Quote(member.Link!.Columns[0])}")
             : $"{JoinRows(member.Parent)} {join} {Joins(table, "")}";

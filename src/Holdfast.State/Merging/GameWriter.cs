@@ -213,7 +213,7 @@ internal sealed class GameWriter(Connection connection, ColumnMap map)
         if (_newGames.TryGetValue(key.Hash, out var number))
             return number;
         var row = connection.Prepare(
-            $"SELECT {Quote(map.Target.Root.Numbered!)} FROM {map.Target.Root.Quoted} WHERE {map.Target.KeyName} = ?1"
+            $"SELECT {Quote(map.Target.Root.Numbered!)} FROM {map.Target.Root.Quoted} WHERE {map.Target.KeyColumn.Is("?1")}"
         );
         key.Bind(row, 1);
         number = row.Step() ? row.Int64(0) : throw new RefusedException(Awaits(key)) { IsDeferred = true };

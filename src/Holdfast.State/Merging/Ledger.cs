@@ -90,7 +90,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         WriteValue(connection, Adopted, MergeMarker.Read(connection)!.Changes);
         if (hasGames)
             connection.Execute(
-                $"INSERT OR IGNORE INTO holdfast_ledger (subject) SELECT {TableShape.Quote(rule.Key)} FROM main.{TableShape.Quote(rule.Table)}"
+                $"INSERT OR IGNORE INTO holdfast_ledger (subject) SELECT {TableShape.Quote(rule.Column)} FROM main.{TableShape.Quote(rule.Table)}"
             );
     }
 
@@ -98,10 +98,10 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     public static bool LacksGames(Connection connection, MergeRule rule) =>
         TableShape
             .ReadAll(connection)
-            .Any(table => TableShape.IsSame(table.Name, rule.Table) && table.IndexOf(rule.Key) >= 0)
+            .Any(table => TableShape.IsSame(table.Name, rule.Table) && table.IndexOf(rule.Column) >= 0)
         && connection.Scalar(
             $"SELECT EXISTS (SELECT 1 FROM main.{TableShape.Quote(rule.Table)} t WHERE NOT EXISTS "
-                + $"(SELECT 1 FROM holdfast_ledger WHERE subject = t.{TableShape.Quote(rule.Key)}))"
+                + $"(SELECT 1 FROM holdfast_ledger WHERE subject = t.{TableShape.Quote(rule.Column)}))"
         ) != 0;
 
     /// <summary>Columns with the numbers of rows. The schema may not declare them as foreign keys.</summary>
@@ -198,7 +198,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         var (arena, encoding, keys) = (new Arena(), GameReader.EncodingOf(connection), new List<long>());
         var rows = connection.Prepare(
             $"SELECT subject FROM holdfast_ledger WHERE NOT EXISTS (SELECT 1 FROM main.{TableShape.Quote(rule.Table)} t "
-                + $"WHERE t.{TableShape.Quote(rule.Key)} = holdfast_ledger.subject)"
+                + $"WHERE t.{TableShape.Quote(rule.Column)} = holdfast_ledger.subject)"
         );
         while (rows.Step())
         {

@@ -4,7 +4,7 @@ namespace Holdfast.State.Merging;
 
 /// <summary>Which rows of databases are merged, and where they go.</summary>
 /// <param name="Table">The table whose rows are merged, with all that belongs to them.</param>
-/// <param name="Key">The column by which rows are the same in several databases.</param>
+/// <param name="Key">The columns by which rows are the same in several databases, separated by dots.</param>
 /// <param name="Into">Names of the merged databases.</param>
 public sealed partial record MergeRule(string Table, string Key, MergedName Into)
 {
@@ -12,7 +12,7 @@ public sealed partial record MergeRule(string Table, string Key, MergedName Into
     public string? Where { get; init; }
 
     /// <summary>
-    /// The other tables that are merged, as <c>table</c>, or as <c>table.column</c> with the column that has the key.
+    /// The other tables that are merged, as <c>table</c>, or like a key, with the columns that name the game.
     /// Null for all that are connected with the key table.
     /// </summary>
     public IReadOnlyList<string>? Tables { get; init; }
@@ -37,20 +37,31 @@ public sealed partial record MergeRule(string Table, string Key, MergedName Into
                 )
             : null;
 
-    /// <summary>The references that <see cref="Tables"/> declares.</summary>
-    internal IEnumerable<Reference> Links =>
-        from parts in (Tables ?? []).Select(table => table.Split('.'))
-        where parts.Length == 2
-        select new Reference(parts[0], [parts[1]], Table, [Key]);
+    /// <summary>The columns of the key.</summary>
+    internal string[] Parts => Key.Split('.');
 
-    /// <summary>Reads a key, written as <c>table.column</c>.</summary>
+    /// <summary>The column that has the key in a merged database.</summary>
+    internal string Column => Parts is [var only] ? only : $"holdfast_{string.Join('_', Parts)}";
+
+    /// <summary>The references that <see cref="Tables"/> declares, without the columns that they refer to.</summary>
+    internal IEnumerable<Reference> Links =>
+        from key in (Tables ?? []).Where(table => table.Contains('.', StringComparison.Ordinal)).Select(ParseKey)
+        select new Reference(key.Table, key.Key.Split('.'), Table, []);
+
+    /// <summary>Reads a key, written as <c>table.column</c>, or as several of one table with <c>+</c> between them.</summary>
     /// <exception cref="FormatException">It is something else.</exception>
-    public static (string Table, string Column) ParseKey(string text)
+    public static (string Table, string Key) ParseKey(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return text.Split('.') is [{ Length: > 0 } table, { Length: > 0 } column]
-            ? (table, column)
-            : throw new FormatException($"'{text}' is not a table and a column: write 'games.game_id'");
+        string[] parts = text.Count('.') > 1 ? text.Split('+', StringSplitOptions.TrimEntries) : [text];
+        var names = Array.ConvertAll(parts, part => part.Split('.'));
+        return names.All(name =>
+            name is [{ Length: > 0 } table, { Length: > 0 }] && TableShape.IsSame(table, names[0][0])
+        )
+            ? (names[0][0], string.Join('.', names.Select(name => name[1])))
+            : throw new FormatException(
+                $"'{text}' is not a table and its columns: write 'games.game_id' or 'games.host + games.id'"
+            );
     }
 
     internal bool LetsDiffer(TableShape table, int column) =>
@@ -58,7 +69,7 @@ public sealed partial record MergeRule(string Table, string Key, MergedName Into
 
     /// <summary>Whether a table has a column with the key. Any table can have one that is called <c>id</c>.</summary>
     internal bool HasKey(TableShape table) =>
-        (table.IndexOf(Key) >= 0 && !TableShape.IsSame(Key, "id"))
+        (Parts.All(part => table.IndexOf(part) >= 0) && !TableShape.IsSame(Key, "id"))
         || Links.Any(link => TableShape.IsSame(link.From, table.Name));
 
     internal bool Includes(string table) =>

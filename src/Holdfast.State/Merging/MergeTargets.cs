@@ -348,7 +348,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     {
         var (arena, encoding) = (new Arena(), GameReader.EncodingOf(merged));
         var columns = string.Concat(rule.Into.Columns.Select(column => $", {TableShape.Quote(column)}"));
-        var some = key is null ? "LIMIT 100" : $"WHERE {TableShape.Quote(rule.Key)} = ?1";
+        var some = key is null ? "LIMIT 100" : $"WHERE {TableShape.Quote(rule.Column)} = ?1";
         var rows = merged.Prepare($"SELECT 0{columns} FROM main.{TableShape.Quote(rule.Table)} {some}");
         key?.Bind(rows, 1);
         var names = new List<string?>();

@@ -76,7 +76,7 @@ internal sealed class MergedDatabase
     {
         (_connection, _source, _rule, _history, _isPlan) = (connection, source, rule, history, isPlan);
         _map = new ColumnMap(connection, source.Tree, tree);
-        _ledger = new Ledger(connection, source.Tree, $"{tree.Root.Quoted} WHERE {tree.KeyName}");
+        _ledger = new Ledger(connection, source.Tree, $"{tree.Root.Quoted} WHERE {tree.KeyColumn.Of()}");
         _replaced = new ReplacedValues(connection);
         _reader = new GameReader(connection, tree, "1");
         _shared = new SharedRows(connection, _map, source, rule, isPlan);
@@ -249,7 +249,8 @@ internal sealed class MergedDatabase
             {
                 Tables = [.. names, .. rule.Tables?.Where(one => one.Contains('.', StringComparison.Ordinal)) ?? []],
             },
-            source.Links.Concat(known)
+            source.Links.Concat(known),
+            isTarget: true
         )!;
     }
 

@@ -33,7 +33,7 @@ internal sealed partial class MergedSchema(Connection connection, SourceDatabase
             .Where(table => FindConflict(table) is not null)
             .Select(table => table.Name);
 
-    private string Key => source.Tree.Root.Columns[source.Tree.Key].Name;
+    private string Key => source.Tree.KeyColumn.Name;
 
     private IEnumerable<MergedTable> Lacking =>
         source.Tree.Tables.Where(table =>
@@ -67,6 +67,8 @@ internal sealed partial class MergedSchema(Connection connection, SourceDatabase
     {
         if (root.IsUnique([Key]))
             return;
+        if (root.IndexOf(Key) < 0)
+            connection.ExecuteFirst($"ALTER TABLE {root.Quoted} ADD COLUMN {Quote(Key)} TEXT");
         var name = $"main.{Quote($"{MergeMarker.Table}_{root.Name}")}";
         connection.ExecuteFirst($"DROP INDEX IF EXISTS {name}");
         if (!TryExecute($"CREATE UNIQUE INDEX {name} ON {Quote(root.Name)} ({Quote(Key)})"))
@@ -81,12 +83,15 @@ internal sealed partial class MergedSchema(Connection connection, SourceDatabase
     {
         if (Find(table) is not { } known)
             return null;
+        // The games here may have other numbers than in their sources, so their keys cannot be computed.
+        if (table == source.Tree.Root && known.IndexOf(Key) < 0 && HasRows(known))
+            return $"the merged database has games, but no column {Key} with their keys; put it back, or name a new database in 'into'";
         const string layout = "its database has another layout than the merged one";
         if (known.Columns.FirstOrDefault(column => column.IsRequired && table.IndexOf(column.Name) < 0) is { } missing)
             return $"{layout}: it lacks {known.Name}.{missing.Name}, which must have a value";
         if (
             table.Columns.FirstOrDefault(column => column.IsRequired && known.IndexOf(column.Name) < 0) is { } added
-            && connection.Scalar($"SELECT EXISTS (SELECT 1 FROM {known.Quoted})") != 0
+            && HasRows(known)
         )
             return $"{layout}: {table.Name}.{added.Name} must have a value, which the merged rows lack";
         // If it was renamed, adding it again would leave new games without a value under the new name.
@@ -94,6 +99,8 @@ internal sealed partial class MergedSchema(Connection connection, SourceDatabase
             return $"{layout}, which has lost its column {known.Name}.{lost.Name}; migrate the source too, or add it again";
         return null;
     }
+
+    private bool HasRows(TableShape table) => connection.Scalar($"SELECT EXISTS (SELECT 1 FROM {table.Quoted})") != 0;
 
     private bool IsLost(TableShape known, string column) =>
         known.IndexOf(column) < 0

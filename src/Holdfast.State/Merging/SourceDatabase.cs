@@ -161,7 +161,7 @@ internal sealed partial class SourceDatabase : IDisposable
 
         bool Has(GameKey key)
         {
-            var row = connection.Prepare($"SELECT 1 FROM {tree.Root.Quoted} WHERE {tree.KeyName} = ?1");
+            var row = connection.Prepare($"SELECT 1 FROM {tree.Root.Quoted} WHERE {tree.KeyColumn.Is("?1")}");
             key.ToValue(arena).Bind(row, 1);
             return row.First() != 0;
         }
@@ -348,7 +348,7 @@ internal sealed partial class SourceDatabase : IDisposable
     private bool? Holds(string condition, GameKey key)
     {
         var row = _connection.Prepare(
-            $"SELECT {condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyName} = ?1 ORDER BY 1 DESC"
+            $"SELECT {condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyColumn.Is("?1")} ORDER BY 1 DESC"
         );
         _key.Clear();
         key.ToValue(_key).Bind(row, 1);
@@ -387,12 +387,12 @@ internal sealed partial class SourceDatabase : IDisposable
 
     /// <summary>The key of the oldest game; null for none.</summary>
     public GameKey? FindOldestKey() =>
-        FindFirstKey(Tree.Root.RowId is { } name ? $"ORDER BY {name}" : $"ORDER BY {Tree.KeyName} DESC");
+        FindFirstKey(Tree.Root.RowId is { } name ? $"ORDER BY {name}" : $"ORDER BY {Tree.KeyColumn.Of()} DESC");
 
     private GameKey? FindFirstKey(string order)
     {
         var row = _connection.Prepare(
-            $"SELECT {Tree.KeyName} FROM {Tree.Root.Quoted} WHERE +{Tree.KeyName} IS NOT NULL {order} LIMIT 1"
+            $"SELECT {Tree.KeyColumn.Of()} FROM {Tree.Root.Quoted} WHERE +{Tree.KeyColumn.Of()} IS NOT NULL {order} LIMIT 1"
         );
         var key = row.Step() ? GameKey.Of(SqlValue.Read(row, 0, _arena, GameReader.EncodingOf(_connection))) : null;
         row.Reset();
@@ -406,13 +406,13 @@ internal sealed partial class SourceDatabase : IDisposable
     public List<long> ListKeys(GameKey? after)
     {
         var (keys, encoding) = (new List<long>(), GameReader.EncodingOf(_connection));
-        var (table, key, number) = (Tree.Root.Quoted, Tree.KeyName, Tree.Root.RowId);
+        var (table, key, number) = (Tree.Root.Quoted, Tree.KeyColumn.Of(), Tree.Root.RowId);
         if (after is not null && number is null)
             return keys;
         var first = long.MinValue;
         if (after is not null)
         {
-            var row = _connection.Prepare($"SELECT {number} FROM {table} WHERE {key} = ?1");
+            var row = _connection.Prepare($"SELECT {number} FROM {table} WHERE {Tree.KeyColumn.Is("?1")}");
             after.ToValue(_arena).Bind(row, 1);
             first = row.Step() ? row.Int64(0) : first;
             row.Reset();
@@ -442,7 +442,7 @@ internal sealed partial class SourceDatabase : IDisposable
     public IEnumerable<(GameKey Key, bool IsAccepted)> FindUnkeyed()
     {
         var rows = _connection.Prepare(
-            $"SELECT {Tree.Root.RowId ?? "row_number() OVER ()"}, {Condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyName} IS NULL"
+            $"SELECT {Tree.Root.RowId ?? "row_number() OVER ()"}, {Condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyColumn.Of()} IS NULL"
         );
         while (rows.Step())
             yield return (GameKey.Missing(rows.Int64(0)), rows.Int64(1) != 0);
@@ -461,7 +461,7 @@ internal sealed partial class SourceDatabase : IDisposable
             if (counted?[table] == read[table])
                 continue;
             var row = _connection.Prepare(
-                $"SELECT (SELECT count(*) FROM {shape.Quoted} NOT INDEXED), count(*) {Reader.JoinGames(table)} WHERE +t0.{Tree.KeyName} IS NOT NULL"
+                $"SELECT (SELECT count(*) FROM {shape.Quoted} NOT INDEXED), count(*) {Reader.JoinGames(table)} WHERE +{Tree.KeyColumn.Of("t0")} IS NOT NULL"
             );
             var (all, inGames) = row.Step() ? (row.Int64(0), row.Int64(1)) : (0, 0);
             row.Reset();
@@ -534,6 +534,7 @@ internal sealed partial class SourceDatabase : IDisposable
             if (source.IsCopiedIfLocked)
                 connection.Execute(Connection.WaitBriefly);
             connection.LoadForeignSchema();
+            CompositeKey.Register(connection);
             connection.Execute(Connection.WaitAsUsual);
             return connection;
         }
@@ -568,7 +569,7 @@ internal sealed partial class SourceDatabase : IDisposable
             return tree;
         // Other databases have tables with the key too, such as ratings, but nothing refers to those.
         var renamed = tables.FirstOrDefault(table =>
-            table.IsUnique([rule.Key])
+            table.IsUnique(rule.Parts)
             && (
                 source.HadGames
                 || tables.SelectMany(other => other.References).Any(link => TableShape.IsSame(link.Table, table.Name))
@@ -576,6 +577,8 @@ internal sealed partial class SourceDatabase : IDisposable
         );
         return renamed is null
             ? null
-            : throw new MergeException($"has no table {rule.Table}, but {renamed.Name} with the key {rule.Key}");
+            : throw new MergeException(
+                $"has no table {rule.Table}, but {renamed.Name} with the key {string.Join(" + ", rule.Parts)}"
+            );
     }
 }

@@ -74,7 +74,7 @@ internal sealed class TableShape
 
     public bool HasTriggers { get; private init; }
 
-    public IReadOnlyList<ColumnShape> Columns { get; private init; } = [];
+    public IReadOnlyList<ColumnShape> Columns { get; private set; } = [];
 
     /// <summary>Its foreign keys. Those that mean the primary key of the other table name no columns of it.</summary>
     public IReadOnlyList<Reference> References { get; private init; } = [];
@@ -134,6 +134,14 @@ internal sealed class TableShape
             if (IsSame(Columns[i].Name, column))
                 return i;
         return -1;
+    }
+
+    /// <summary>The table with one more column, for text.</summary>
+    public TableShape WithText(string column)
+    {
+        var wider = (TableShape)MemberwiseClone();
+        wider.Columns = [.. Columns, new ColumnShape(column, "TEXT", 0, Affinity.Text)];
+        return wider;
     }
 
     /// <summary>Whether rows are found by columns without reading the whole table.</summary>

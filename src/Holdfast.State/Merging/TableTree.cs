@@ -36,12 +36,25 @@ internal sealed partial class TableTree
     private readonly List<TableShape> _others;
     private readonly Reference[] _links;
 
-    private TableTree(TableShape root, IReadOnlyList<TableShape> tables, MergeRule rule, IEnumerable<Reference> known)
+    // The columns by which other tables name a game. One is enough if it is unique within its database.
+    private readonly string[] _referenced;
+
+    private TableTree(
+        TableShape root,
+        IReadOnlyList<TableShape> tables,
+        MergeRule rule,
+        KeyColumn key,
+        IEnumerable<Reference> known
+    )
     {
-        Key = root.IndexOf(rule.Key);
+        (Key, KeyColumn) = (root.IndexOf(key.Name), key);
+        _referenced = rule.Parts.FirstOrDefault(part => root.IsUnique([part])) is { } unique ? [unique] : rule.Parts;
         _tables = [new MergedTable(root, -1, null)];
         _others = [.. tables.Where(table => table != root && table.RootPage > 0 && rule.Includes(table.Name))];
-        var links = rule.Links.Concat(tables.SelectMany(table => table.References)).Concat(known);
+        var links = rule
+            .Links.Select(link => link with { Referenced = link.Columns.Count > 1 ? rule.Parts : _referenced })
+            .Concat(tables.SelectMany(table => table.References))
+            .Concat(known);
         _links = [.. links.Select(link => Complete(link, tables)).OfType<Reference>()];
 
         AddMembers(table => LinkTo(table, 0) ?? LinkByName(table, isWholeKey: false));
@@ -69,11 +82,15 @@ internal sealed partial class TableTree
     /// <summary>The place of the key column in it.</summary>
     public int Key { get; }
 
-    /// <summary>The key column as it is written in SQL.</summary>
-    public string KeyName => TableShape.Quote(Root.Columns[Key].Name);
+    /// <summary>The key in SQL.</summary>
+    public KeyColumn KeyColumn { get; }
 
     /// <summary>Whether the database ensures that no two rows have the same key.</summary>
-    public bool HasUniqueKey => Root.IsUnique([Root.Columns[Key].Name]);
+    public bool HasUniqueKey =>
+        KeyColumn.Parts is []
+            ? Root.IsUnique([KeyColumn.Name])
+            : !KeyColumn.IsStored
+                && (Root.IsUnique(KeyColumn.Parts) || KeyColumn.Parts.Any(part => Root.IsUnique([part])));
 
     /// <summary>The references between the tables, first those by which rows belong to games.</summary>
     public IEnumerable<Reference> Links =>
@@ -85,22 +102,38 @@ internal sealed partial class TableTree
     /// <param name="known">
     /// Foreign keys of other databases, for tables that have their columns without declaring them.
     /// </param>
+    /// <param name="isTarget">Whether games are merged into it, so that it has each key stored.</param>
     /// <returns>Null when the database has no key table.</returns>
     /// <exception cref="MergeException">The database cannot be merged by this key.</exception>
-    public static TableTree? Build(IReadOnlyList<TableShape> tables, MergeRule rule, IEnumerable<Reference> known)
+    public static TableTree? Build(
+        IReadOnlyList<TableShape> tables,
+        MergeRule rule,
+        IEnumerable<Reference> known,
+        bool isTarget = false
+    )
     {
         if (tables.FirstOrDefault(table => TableShape.IsSame(table.Name, rule.Table)) is not { } root)
             return null;
-        if (root.IndexOf(rule.Key) < 0)
-            throw new MergeException($"has no column {rule.Key} in its table {rule.Table}");
-        var tree = new TableTree(root, tables, rule, known);
-        var refusal = $"cannot be merged by {rule.Table}.{rule.Key}";
-        if (tree.Tables[0].Numbers[tree.Key] >= 0)
+        if (rule.Parts.FirstOrDefault(part => root.IndexOf(part) < 0) is { } missing)
+            throw new MergeException($"has no column {missing} in its table {rule.Table}");
+        var key = new KeyColumn(
+            rule.Column,
+            root.IndexOf(rule.Column) >= 0,
+            isTarget || rule.Parts is [_] ? [] : rule.Parts
+        );
+        var keyed = key.IsStored ? root : root.WithText(key.Name);
+        var tree = new TableTree(keyed, [.. tables.Select(table => table == root ? keyed : table)], rule, key, known);
+        var name = string.Join(" + ", rule.Parts.Select(part => $"{rule.Table}.{part}"));
+        var refusal = $"cannot be merged by {name}";
+        if (rule.Parts.All(part => tree.Tables[0].Numbers[root.IndexOf(part)] >= 0))
             throw new MergeException(
                 $"{refusal}: each database assigns these numbers itself, so different rows have the same one. "
-                    + "Use a column that is unique everywhere"
+                    + $"Use a column that is unique everywhere, or add one that never changes, as in '{name} + {rule.Table}.created_at'"
             );
-        return tree.HasUniqueKey || !root.Sql.Contains("COLLATE", StringComparison.OrdinalIgnoreCase)
+        return
+            rule.Parts is not [_]
+            || tree.HasUniqueKey
+            || !root.Sql.Contains("COLLATE", StringComparison.OrdinalIgnoreCase)
             ? tree
             : throw new MergeException(
                 $"{refusal}: in a table with a collation such as NOCASE, the column has to be the primary key or unique, and have none"
@@ -189,7 +222,7 @@ internal sealed partial class TableTree
     private Reference? LinkTo(TableShape table, int parent) =>
         _links
             .Where(link => link.From == table.Name && link.Table == _tables[parent].Shape.Name)
-            .OrderBy(link => !link.Columns.Any(column => TableShape.IsSame(column, Root.Columns[Key].Name)))
+            .OrderBy(link => !link.Columns.Intersect(_referenced, StringComparer.OrdinalIgnoreCase).Any())
             .ThenBy(link =>
                 !link.Columns.All(column =>
                     table.Columns[table.IndexOf(column)] is { IsRequired: true } or { KeyPart: > 0 }
@@ -200,11 +233,11 @@ internal sealed partial class TableTree
     // If the key is called 'id', so is the primary key of many tables that have nothing to do with it.
     private Reference? LinkByName(TableShape table, bool isWholeKey)
     {
-        var key = Root.Columns[Key].Name;
-        if (table.IndexOf(key) < 0 || TableShape.IsSame(table.Numbered, key))
+        if (_referenced.Any(key => table.IndexOf(key) < 0 || TableShape.IsSame(table.Numbered, key)))
             return null;
-        var isKey = table.PrimaryKey is [var only] && TableShape.IsSame(only, key);
-        return isKey == isWholeKey ? new Reference(table.Name, [key], Root.Name, [key]) : null;
+        var isKey = table.PrimaryKey.ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(_referenced);
+        string[] columns = [.. _referenced.Select(key => Root.Columns[Root.IndexOf(key)].Name)];
+        return isKey == isWholeKey ? new Reference(table.Name, columns, Root.Name, columns) : null;
     }
 
     private static bool IsNamedAfter(string column, string table) =>

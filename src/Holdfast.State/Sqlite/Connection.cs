@@ -70,6 +70,13 @@ internal sealed class Connection : IDisposable
         }
     }
 
+    /// <summary>Defines an SQL function with any number of arguments.</summary>
+    public unsafe void AddFunction(string name, int flags, delegate* unmanaged[Cdecl]<nint, int, nint, void> call)
+    {
+        fixed (byte* text = System.Text.Encoding.UTF8.GetBytes($"{name}\0"))
+            Check(Native.sqlite3_create_function(_handle.DangerousGetHandle(), text, -1, flags, 0, call, 0, 0));
+    }
+
     /// <summary>Reads the schema of a foreign database.</summary>
     public void LoadForeignSchema() => Check(ForeignSchema.Load(_handle));
 

@@ -108,5 +108,20 @@ internal static unsafe partial class Native
 
     [LibraryImport(Name)]
     public static partial void sqlite3_result_error(nint context, byte* message, int length);
+
+    [LibraryImport(Name)]
+    public static partial void sqlite3_result_int64(nint context, long value);
+
+    [LibraryImport(Name)]
+    public static partial void sqlite3_result_double(nint context, double value);
+
+    [LibraryImport(Name)]
+    public static partial void sqlite3_result_text(nint context, byte* text, int length, nint destructor);
+
+    [LibraryImport(Name)]
+    public static partial void sqlite3_result_blob(nint context, byte* bytes, int length, nint destructor);
+
+    [LibraryImport(Name)]
+    public static partial byte* sqlite3_value_text(nint value);
 #pragma warning restore IDE1006, SA1300
 }

@@ -19,7 +19,7 @@ public sealed class MergeProofTests
         int seed
     )
     {
-        using var history = new History(new Random(seed));
+        using var history = new History(new Random(seed), hasCompositeKey: seed % 3 == 0);
         for (var round = 0; round < 5; round++)
         {
             history.Play();
@@ -32,13 +32,11 @@ public sealed class MergeProofTests
         history.MergeAndJudge();
     }
 
-    private sealed class History(Random random) : IDisposable
+    private sealed class History : IDisposable
     {
-        private readonly MergeFixture _lab = new()
-        {
-            Rule = new MergeRule("games", "game_id", MergedName.Parse("{board}.db")),
-        };
-        private readonly RandomSchema _schema = new(random);
+        private readonly Random _random;
+        private readonly RandomSchema _schema;
+        private readonly MergeFixture _lab;
         private readonly List<string> _sources = [];
 
         // By "tag column": what the sources had last, and what the application has written.
@@ -52,6 +50,13 @@ public sealed class MergeProofTests
         private HashSet<string> _refused = [];
         private int _count;
 
+        public History(Random random, bool hasCompositeKey)
+        {
+            (_random, _schema) = (random, new RandomSchema(random));
+            var key = hasCompositeKey ? _schema.CompositeKey : "game_id";
+            _lab = new() { Rule = new MergeRule("games", key, MergedName.Parse("{board}.db")) };
+        }
+
         private string[] Merged => Directory.GetFiles(_lab.To(""), "*.db");
 
         public void Dispose() => _lab.Dispose();
@@ -63,15 +68,15 @@ public sealed class MergeProofTests
                 _sources.Add(_lab.From($"{Next()}.db"));
                 MergeFixture.Execute(
                     _sources[^1],
-                    _schema.Create() + (random.Next(2) == 0 ? "PRAGMA journal_mode = WAL" : "")
+                    _schema.Create() + (_random.Next(2) == 0 ? "PRAGMA journal_mode = WAL" : "")
                 );
             }
             var source = Pick(_sources);
             using var database = Connection.OpenForeign($"file:{source}", null);
             database.Execute("PRAGMA synchronous = OFF; BEGIN");
-            for (var steps = random.Next(1, 25); steps > 0; steps--)
+            for (var steps = _random.Next(1, 25); steps > 0; steps--)
                 database.Execute(Step(database));
-            database.Execute($"COMMIT; {(random.Next(8) == 0 ? "VACUUM" : "")}");
+            database.Execute($"COMMIT; {(_random.Next(8) == 0 ? "VACUUM" : "")}");
             foreach (var (place, value) in Describe(database))
                 _played[place] = value;
             foreach (var game in _played.GroupBy(one => GameOf(one.Key)))
@@ -85,7 +90,7 @@ public sealed class MergeProofTests
 
         public void MergeAndKill()
         {
-            var beats = random.Next(6);
+            var beats = _random.Next(6);
             _lab.Beat = () => _ = beats-- == 0 ? throw new OperationCanceledException() : 0;
             if (Record.Exception(() => _lab.Merge()) is { } failure)
                 Assert.True(failure is OperationCanceledException, failure.ToString());
@@ -101,12 +106,12 @@ public sealed class MergeProofTests
             Assert.Empty(_lab.FailedTargets);
             _refused =
             [
-                .. _lab.Results.Values.SelectMany(result => result.Rejected).Select(row => row.Key),
+                .. _lab.Results.Values.SelectMany(result => result.Rejected).Select(GameOf),
                 .. _refusedForGood,
             ];
             var rejected = _lab.Results.Values.SelectMany(result => result.Rejected).ToList();
             Assert.True(
-                rejected.Where(IsForReverting).All(row => IsReverted(row.Key)),
+                rejected.Where(IsForReverting).All(row => IsReverted(GameOf(row))),
                 string.Join('\n', _lab.Rejected)
             );
             Assert.True(
@@ -139,7 +144,7 @@ public sealed class MergeProofTests
             var neverMerged = _refused.Except(merged.Select(line => GameOf(line.Place))).Except(_deleted).Count();
             Assert.Equal(games.Count, _lab.Rows.Values.Sum() + _lab.Removed + neverMerged);
             Assert.True(_lab.EverMerged <= _lab.Rows.Values.Sum() + _lab.Removed, "games count as missing");
-            var again = _lab.Merge(isPlan: random.Next(2) == 0 && _refused.Count == 0);
+            var again = _lab.Merge(isPlan: _random.Next(2) == 0 && _refused.Count == 0);
             Assert.Equal((0, 0), (again.Added, again.Replaced));
 
             string Lines(IEnumerable<(string Place, string Value)> lines) =>
@@ -158,13 +163,13 @@ public sealed class MergeProofTests
             {
                 using var database = Connection.OpenForeign($"file:{file}", null);
                 database.Execute("PRAGMA synchronous = OFF");
-                for (var edits = random.Next(4); edits > 0; edits--)
+                for (var edits = _random.Next(4); edits > 0; edits--)
                 {
                     var (table, column) = (Pick(RandomSchema.Tables[1..]), Pick(RandomSchema.Values));
                     if (database.Column($"SELECT tag FROM {table} ORDER BY 1") is not [_, ..] tags)
                         continue;
                     var tag = Pick(tags);
-                    if (table != "moves" && random.Next(4) == 0)
+                    if (table != "moves" && _random.Next(4) == 0)
                     {
                         database.Execute(
                             table == "games" ? _schema.DeleteGame(tag) : $"DELETE FROM notes WHERE tag = '{tag}'"
@@ -184,13 +189,11 @@ public sealed class MergeProofTests
 
         public void ReplaceSomething()
         {
-            var at = random.Next(_sources.Count);
-            switch (random.Next(6))
+            var at = _random.Next(_sources.Count);
+            switch (_random.Next(6))
             {
                 case 0:
-                    _refusedForGood.UnionWith(
-                        _lab.Results[Path.GetFileName(_sources[at])].Rejected.Select(row => row.Key)
-                    );
+                    _refusedForGood.UnionWith(_lab.Results[Path.GetFileName(_sources[at])].Rejected.Select(GameOf));
                     File.Delete(_sources[at]);
                     MergeFixture.Execute(_sources[at], _schema.Create());
                     break;
@@ -215,11 +218,13 @@ public sealed class MergeProofTests
 
         private static string GameOf(string place) => place.Split(' ', '/')[0];
 
+        private static string GameOf(Rejection row) => row.Key.Split(' ')[^1].Trim('\'');
+
         private string Step(Connection database)
         {
             var games = database.Column("SELECT game_id FROM games ORDER BY 1");
             var (table, column) = (Pick(RandomSchema.Tables[1..]), Pick(RandomSchema.Values));
-            return random.Next(games.Count == 0 ? 3 : 12) switch
+            return _random.Next(games.Count == 0 ? 3 : 12) switch
             {
                 0 => _schema.AddModel($"m{Next()}"),
                 < 3 => _schema.AddGame($"g{Next()}"),
@@ -248,6 +253,6 @@ public sealed class MergeProofTests
 
         private string Next() => Invariant($"{++_count}");
 
-        private T Pick<T>(IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
+        private T Pick<T>(IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];
     }
 }

@@ -74,6 +74,9 @@ internal sealed class RandomSchema
     /// </summary>
     public bool HasDrift { get; }
 
+    /// <summary>A key of two columns, by which the tables of a game are found.</summary>
+    public string CompositeKey => _numbersGames && _declaresKeys ? "n.tag" : "game_id.tag";
+
     private string GameKey => _numbersGames ? "n" : "game_id";
 
     private string ModelKey => _numbersModels ? "id" : "tag";
