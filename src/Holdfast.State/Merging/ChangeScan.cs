@@ -104,6 +104,42 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
         connection.Execute("COMMIT");
     }
 
+    /// <summary>
+    /// A table with a row on a new page that its index does not lead to, as after a lost write; null for none.
+    /// Its game would be read without that row.
+    /// </summary>
+    public string? FindUnindexed()
+    {
+        foreach (var (table, first, last, _) in _ranges)
+            if (LacksRows(table) is { } sql && connection.Prepare(sql).Bind(1, first).Bind(2, last).First() != 0)
+                return _tree.Tables[table].Shape.Name;
+        return null;
+    }
+
+    // Null if the rows of the table are found without an index.
+    private string? LacksRows(int table)
+    {
+        var (shape, _, link) = _tree.Tables[table];
+        var columns = link?.Columns ?? (_tree.KeyColumn.Parts is [] ? [_tree.KeyColumn.Name] : _tree.KeyColumn.Parts);
+        if (!shape.IsIndexed(columns) || columns.Contains(shape.Numbered, StringComparer.OrdinalIgnoreCase))
+            return null;
+        var names = columns.Select(TableShape.Quote).ToList();
+        var values = string.Join(", ", names.Select(name => $"{name} COLLATE BINARY"));
+        return $"""
+            SELECT 1 FROM (
+                SELECT {string.Join(", ", names)}, count(*) AS holdfast_rows FROM {shape.Quoted} NOT INDEXED
+                WHERE {shape.RowId} BETWEEN ?1 AND ?2 AND {string.Join(
+                " AND ",
+                names.Select(name => $"{name} IS NOT NULL")
+            )}
+                GROUP BY {values}) g
+            WHERE holdfast_rows > (
+                SELECT count(*) FROM {shape.Quoted} t
+                WHERE {string.Join(" AND ", names.Select(name => $"t.{name} = g.{name} COLLATE BINARY"))}
+                    AND +t.{shape.RowId} BETWEEN ?1 AND ?2)
+            """;
+    }
+
     private string KeysInRange(int table)
     {
         var (shape, _, link) = _tree.Tables[table];

@@ -23,7 +23,7 @@ public sealed class DatabaseMerger : IDisposable
     private readonly MergeNotes _notes;
     private readonly MergeTargets _targets;
     private readonly FormerTargets _former;
-    private readonly List<Reference> _links = [];
+    private readonly List<Reference> _links;
     private readonly SourceOrigins _origins;
     private MergedVersion? _later;
     private long _allocated = GC.GetTotalAllocatedBytes();
@@ -61,6 +61,7 @@ public sealed class DatabaseMerger : IDisposable
         if (!isValid && !isPlan)
             _notes.Forget(rule, newId(), _former.Removed);
         _hasNotes = isValid || !isPlan;
+        _links = _notes.IsFor(rule) ? _notes.ReadLinks() : [];
     }
 
     /// <summary>The clock.</summary>
@@ -133,13 +134,8 @@ public sealed class DatabaseMerger : IDisposable
             var (links, newness, lacksAll) = SourceDatabase.Survey(source, _rule, _places.FileSystem, ends);
             if (ends.Length > 1 && lacksAll)
                 NoteReplacement(_origins.Of(source.Path));
-            _links.AddRange(
-                links
-                    .Where(link =>
-                        !_links.Exists(known => known.From == link.From && known.Columns.SequenceEqual(link.Columns))
-                    )
-                    .ToList()
-            );
+            foreach (var link in links)
+                NoteLink(link);
             if (source.IsBesideMerged && newness != 0)
                 _targets.Sources.Add(source.Path.ToString());
             return newness;
@@ -205,6 +201,15 @@ public sealed class DatabaseMerger : IDisposable
 
     private SourceNote? FindNote(MergeSource source) =>
         _hasNotes && !source.IsEarlier ? _notes.Find(source.Path) : null;
+
+    private void NoteLink(Reference link)
+    {
+        if (_links.Exists(known => known.From == link.From && known.Columns.SequenceEqual(link.Columns)))
+            return;
+        _links.Add(link);
+        if (!_isPlan)
+            _notes.AddLink(link);
+    }
 
     private void NoteReplacement(long origin)
     {
@@ -308,7 +313,7 @@ public sealed class DatabaseMerger : IDisposable
         var seen = _isPlan || source.IsEarlier || !isScanned ? [] : database.ListKeys(counted);
         if (isScanned)
             scan.Run();
-        if ((last is null || (isScanned && scan.Hashes is null)) && FindDamage(source) is { } damage)
+        if ((isDue || (isScanned && !scan.IsSelective) ? FindDamage(source) : FindDamage(scan)) is { } damage)
             throw new MergeException(damage);
         // A shared row that has changed its identity changes all games that refer to it.
         var shared = database.ReadShared();
@@ -409,6 +414,9 @@ public sealed class DatabaseMerger : IDisposable
     }
 
     // SQLite's own check keeps nobody waiting if the database is not in use.
+    private static string? FindDamage(ChangeScan scan) =>
+        scan.FindUnindexed() is { } table ? $"is damaged: an index of {table} lacks rows" : null;
+
     private string? FindDamage(MergeSource source)
     {
         if (source.IsUnused is null)

@@ -10,6 +10,8 @@ internal sealed class GameReader
     /// <summary>The temporary table with the keys, in its column <c>k</c>.</summary>
     public const string Queue = "temp.holdfast_queue";
 
+    private const int Latest = 10_000;
+    private readonly Dictionary<string, HashSet<ulong>> _common = new(StringComparer.OrdinalIgnoreCase);
     private readonly Connection _connection;
     private readonly TableTree _tree;
     private readonly Encoding? _encoding;
@@ -149,6 +151,24 @@ internal sealed class GameReader
             }
         }
         (game.Hash, game.Size) = ((long)hash, new GameSize(longest, rows, values));
+    }
+
+    /// <summary>Whether several of the latest games have a value in a column of the key table.</summary>
+    public bool IsCommon(string column, SqlValue value)
+    {
+        if (_tree.Root.IndexOf(column) < 0)
+            return false;
+        if (!_common.TryGetValue(column, out var common))
+        {
+            var (arena, order) = (new Arena(), _tree.Root.RowId is { } number ? $"ORDER BY {number} DESC" : "");
+            var latest = Invariant(
+                $"SELECT {TableShape.Quote(column)} COLLATE BINARY AS v FROM {_tree.Root.Quoted} {order} LIMIT {Latest}"
+            );
+            var values = _connection.Prepare($"SELECT v FROM ({latest}) GROUP BY v HAVING count(*) > 1");
+            for (_common[column] = common = []; values.Step(); arena.Clear())
+                common.Add(SqlValue.Read(values, 0, arena, _encoding).Hash);
+        }
+        return common.Contains(value.Hash);
     }
 
     /// <summary>Why a value of one of the types that cannot be merged is refused.</summary>

@@ -77,7 +77,7 @@ internal sealed class MergeNotes : IDisposable
     /// <summary>Stands for the merged database of a deleted game that is in no ledger any more.</summary>
     public const string NoTarget = "";
 
-    private const long Version = 6;
+    private const long Version = 7;
     private const int MaxPendingKeys = 1 << 18;
 
     private const string Schema = """
@@ -121,7 +121,15 @@ internal sealed class MergeNotes : IDisposable
         CREATE TABLE replaced (origin INTEGER PRIMARY KEY, times INTEGER NOT NULL) STRICT;
         """;
 
-    private static readonly string[] Migrations = [Schema, Version2, Version3, Version4, Version5, Version6];
+    private const string Version7 = """
+        CREATE TABLE link (name TEXT NOT NULL, columns TEXT NOT NULL, other TEXT NOT NULL, referenced TEXT NOT NULL) STRICT;
+        UPDATE source SET stamp = '';
+        """;
+
+    // Between the columns of a link.
+    private const char Separator = '\u001f';
+
+    private static readonly string[] Migrations = [Schema, Version2, Version3, Version4, Version5, Version6, Version7];
     private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
     private readonly Connection _connection;
     private readonly List<long> _keys = [];
@@ -186,6 +194,30 @@ internal sealed class MergeNotes : IDisposable
     public void SaveReplacements(long origin, int times) =>
         _connection.Prepare("REPLACE INTO replaced VALUES (?1, ?2)").Bind(1, origin).Bind(2, (long)times).Run();
 
+    /// <summary>The references that sources have declared.</summary>
+    public List<Reference> ReadLinks()
+    {
+        var links = new List<Reference>();
+        for (var rows = _connection.Prepare("SELECT * FROM link ORDER BY rowid"); rows.Step(); )
+            links.Add(new(rows.Text(0), rows.Text(1).Split(Separator), rows.Text(2), rows.Text(3).Split(Separator)));
+        return links;
+    }
+
+    /// <summary>Adds one. All sources are opened again, because it may give their values another meaning.</summary>
+    public void AddLink(Reference link)
+    {
+        using var transaction = _connection.Begin();
+        _connection
+            .Prepare("INSERT INTO link VALUES (?1, ?2, ?3, ?4)")
+            .Bind(1, link.From)
+            .Bind(2, string.Join(Separator, link.Columns))
+            .Bind(3, link.Table)
+            .Bind(4, string.Join(Separator, link.Referenced))
+            .Run();
+        _connection.Execute("UPDATE source SET stamp = ''");
+        transaction.Commit();
+    }
+
     public long CountGames() => _connection.Scalar("SELECT count(*) FROM game");
 
     /// <summary>Begins anew, with some deleted games. The keys of merged games stay unless the rule has changed.</summary>
@@ -193,7 +225,7 @@ internal sealed class MergeNotes : IDisposable
     {
         using var transaction = _connection.Begin();
         if (!IsFor(rule))
-            _connection.Execute("DELETE FROM game");
+            _connection.Execute("DELETE FROM game; DELETE FROM link");
         _connection.Execute(
             string.Concat(OfSources.Concat(["rule", "target", "removed"]).Select(table => $"DELETE FROM {table};"))
         );

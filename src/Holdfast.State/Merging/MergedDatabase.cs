@@ -373,7 +373,14 @@ internal sealed class MergedDatabase
             var merged = _ledger.ReadFingerprint(game.Key);
             if (
                 merged is not null
-                && ReusedKey.IsOtherGame(game, _source.Tree, succession == Succession.Correction, isPresent, merged)
+                && ReusedKey.IsOtherGame(
+                    game,
+                    _source.Tree,
+                    succession == Succession.Correction,
+                    isPresent,
+                    merged,
+                    IsCommon
+                )
             )
             {
                 game.IsMerged = false;
@@ -404,6 +411,9 @@ internal sealed class MergedDatabase
         if (next != entry)
             Record(game, next, isBase: false);
     }
+
+    private bool IsCommon(string column, SqlValue value) =>
+        _source.Reader.IsCommon(column, value) || _reader.IsCommon(column, value);
 
     // A new column of NULLs leaves the hash of a game as it was, but the merged game has that column's default.
     private bool HasNewNull(Game game)

@@ -25,9 +25,11 @@ internal static partial class ReusedKey
         TableTree tree,
         bool isCorrection,
         bool isPresent,
-        List<(string Table, string[] Columns, List<uint[]> Rows)> merged
+        List<(string Table, string[] Columns, List<uint[]> Rows)> merged,
+        Func<string, SqlValue, bool> isCommon
     )
     {
+        var (shared, hasSameRows) = (new List<(string Column, SqlValue Value)>(), isCorrection);
         var (hasOtherRecord, hasOtherTime, longest) = (false, false, 0);
         var (differing, isVaried, isRewritten, hasProof) = (new HashSet<int>(), false, false, false);
         foreach (var (name, columns, rows) in merged)
@@ -40,6 +42,7 @@ internal static partial class ReusedKey
             var theirs = new List<uint[]>();
             for (var row = 0; row < game.Count(at); row++)
                 theirs.Add(Array.ConvertAll(places, place => place < 0 ? 0 : game.Row(at, row)[place].ShortHash));
+            hasSameRows &= rows.Count == theirs.Count;
             foreach (var (i, place) in places.Index())
             {
                 if (place < 0 || table.Numbers[place] >= 0 || identity.Contains(i) || theirs.Count == 0)
@@ -55,11 +58,11 @@ internal static partial class ReusedKey
                 var isInPlace = isCorrection && rows.Count == theirs.Count;
                 isRewritten |= isDifferent && variety >= (isInPlace ? Distinctive : MinVariety);
                 hasProof |=
-                    at == 0
-                        ? place != tree.Key && common > 0 && IsTimeOrId(game.Row(0, 0)[place])
-                        : isMostlyUnique && variety >= Distinctive && common == fewer && !Counts(game, at, place);
+                    at > 0 && isMostlyUnique && variety >= Distinctive && common == fewer && !Counts(game, at, place);
                 if (at == 0 && place != tree.Key && game.Row(0, 0)[place] is var value)
                 {
+                    if (common > 0 && IsTimeOrId(value))
+                        shared.Add((columns[i], value));
                     var isRecord = IsRecord(value);
                     // Shorter texts can be settings that all games have.
                     if (isRecord && fewer > 0 && value.Bytes.Length > longest)
@@ -73,7 +76,13 @@ internal static partial class ReusedKey
         }
         // Nothing is kept aside for a game that the application has deleted, so less evidence is enough.
         var isRowRewritten = hasOtherRecord && (hasOtherTime || (!isPresent && !isCorrection));
-        return (isVaried && differing.Count > 1) || ((isRewritten || isRowRewritten) && !hasProof);
+        return (isVaried && differing.Count > 1)
+            || ((isRewritten || isRowRewritten) && !hasProof && !shared.Exists(Identifies));
+
+        // The name of a model has many digits too, but many games have it. Those of one batch can have one time.
+        bool Identifies((string Column, SqlValue Value) one) =>
+            (hasSameRows && (one.Value.Type != SqlType.Text || IsTime().IsMatch(one.Value.ToString())))
+            || !isCommon(one.Column, one.Value);
     }
 
     private static bool IsRecord(SqlValue value) =>

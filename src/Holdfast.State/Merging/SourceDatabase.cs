@@ -471,17 +471,9 @@ internal sealed partial class SourceDatabase : IDisposable
                 found.Add(new LeftOutRows(shape.Name, all - inGames, $"they belong to no row of {Tree.Root.Name}"));
         }
         // With 'tables', the operator has decided about these columns, and about the other tables.
-        foreach (var (table, column, other) in _rule.Tables is null ? Tree.FindUndeclared() : [])
-        {
-            if (HasRows(Tree.Tables[Tree.IndexOf(table)].Shape) && !found.Exists(rows => rows.Table == table))
-                found.Add(
-                    new LeftOutRows(
-                        table,
-                        0,
-                        $"{column} keeps its values, while {other} gets new numbers. If it refers to that, declare the foreign key in a source"
-                    )
-                );
-        }
+        foreach (var doubt in _rule.Tables is null ? UndeclaredReferences.Find(_connection, Tree, HasRows) : [])
+            if (!found.Exists(rows => rows.Table == doubt.Table))
+                found.Add(doubt);
         foreach (var link in Tree.FindLinksToLostNumbers())
             found.Add(
                 new LeftOutRows(

@@ -161,18 +161,6 @@ internal sealed partial class TableTree
     public bool HasKeyColumn(MergedTable table) =>
         table is { Parent: 0, Link.Referenced: [var column] } && Root.IndexOf(column) == Key;
 
-    /// <summary>
-    /// The columns like <c>first_player_id</c> that no foreign key maps, although a table of that name gets new numbers.
-    /// Their values stay as they are, which is wrong if they are references.
-    /// </summary>
-    public IEnumerable<(string Table, string Column, string Other)> FindUndeclared() =>
-        from table in Tables.Take(Members)
-        from column in table.Content.Where(at => table.Numbers[at] < 0).Select(at => table.Shape.Columns[at])
-        where column.Affinity is Affinity.Numeric or Affinity.None
-        from other in Tables
-        where other != table && other.OwnNumber >= 0 && IsNamedAfter(column.Name, other.Shape.Name)
-        select (table.Shape.Name, column.Name, other.Shape.Name);
-
     /// <summary>The references to the numbers of tables that are left out. Each database has its own.</summary>
     public IEnumerable<Reference> FindLinksToLostNumbers() =>
         from link in Tables.SelectMany(table => LinksFrom(table.Shape))
@@ -239,13 +227,6 @@ internal sealed partial class TableTree
         string[] columns = [.. _referenced.Select(key => Root.Columns[Root.IndexOf(key)].Name)];
         return isKey == isWholeKey ? new Reference(table.Name, columns, Root.Name, columns) : null;
     }
-
-    private static bool IsNamedAfter(string column, string table) =>
-        column.EndsWith("_id", StringComparison.OrdinalIgnoreCase)
-        && column[..^3] is var one
-        && new[] { one, $"{one}s", $"{one}es", $"{one.TrimEnd('y')}ies" }.Any(name =>
-            $"_{name}".EndsWith($"_{table}", StringComparison.OrdinalIgnoreCase)
-        );
 
     private IEnumerable<Reference> ReferencesOf(MergedTable table) =>
         LinksFrom(table.Shape).Where(link => IndexOf(link.Table) >= 0);

@@ -120,7 +120,7 @@ public sealed class DatabaseMergerTests : IDisposable
     [Fact]
     public void Of_two_recordings_of_a_game_the_more_complete_one_stays_whatever_comes_first()
     {
-        static Game Recording(string id, int moves, string note) => new(id, moves) { Note = note, Status = Game.Dated };
+        static Game Recording(string id, int moves, string note) => new(id, moves) { Note = note, Status = Game.Dated(id) };
         _lab.Create("a.db", 5, Recording("1", 5, "a"), Recording("2", 9, "a"), Recording("3", 4, "a"));
         _lab.Create("b.db", 1, Recording("1", 8, "b"), Recording("2", 3, "b"), Recording("3", 4, "b"));
         using var other = new MergeFixture();

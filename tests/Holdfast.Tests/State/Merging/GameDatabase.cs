@@ -7,7 +7,7 @@ namespace Holdfast.Tests.State.Merging;
 internal sealed record Game(string Id, int Moves)
 {
     /// <summary>A status with a time, which shows that recordings with other moves are of one game.</summary>
-    public const string Dated = "completed 2026-01-01 10:00:00";
+    public static string Dated(string id) => $"completed 2026-01-01 10:00:00 {id}";
 
     public string Board { get; init; } = "hex8";
 

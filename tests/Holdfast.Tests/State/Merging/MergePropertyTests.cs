@@ -102,7 +102,7 @@ public sealed class MergePropertyTests
                     exists.Reset();
                     continue;
                 }
-                var game = new Game(id, random.Next(3, 9)) { Players = id[^1] % 2 + 2, Note = $"{random.Next(3)}-", Status = Game.Dated };
+                var game = new Game(id, random.Next(3, 9)) { Players = id[^1] % 2 + 2, Note = $"{random.Next(3)}-", Status = Game.Dated(id) };
                 database.Add(game);
                 known.Add((game, version));
             }

@@ -710,6 +710,50 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Theory]
+    [InlineData("'b6c96-s1234567-d7654321'", "b.db", true)]
+    [InlineData("'b6c96-s1234567-d7654321'", "a.db", true)]
+    [InlineData("'2026-03-01'", "b.db", true)]
+    [InlineData("'seed 12345678-' || column1", "b.db", false)]
+    public void A_time_or_id_that_other_games_have_too_does_not_make_two_games_one(string id, string file, bool isOther)
+    {
+        var games = $"INSERT INTO games (game_id, checked) SELECT column1, {id} FROM (VALUES ('1'), ('2'));";
+        Source("a.db", Schema + games + Moves("3344556012601"));
+        _lab.Merge();
+
+        Source(file, (file == "a.db" ? "DELETE FROM moves;" : Schema + games) + Moves("012560124563201"));
+        _lab.Merge();
+
+        Assert.Equal(isOther, _lab.Rejected.Any(row => row.Contains("1: another game", StringComparison.Ordinal)));
+        Assert.Equal([isOther ? "13" : "15"], Query("SELECT count(*) FROM moves"));
+    }
+
+    [Theory]
+    [InlineData("moves", false)]
+    [InlineData("games", false)]
+    [InlineData("moves", true)]
+    public void No_game_of_a_source_is_merged_while_an_index_lacks_its_new_rows(string table, bool isDayLater)
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        var (merged, old) = (_lab.Content(), File.ReadAllBytes(_lab.From("a.db")));
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3'); INSERT INTO moves VALUES ('3', 1, 'd', NULL)");
+        var intact = File.ReadAllBytes(_lab.From("a.db"));
+        // The pages are those of the schema, of games and its index, and of moves and its index.
+        var (torn, at) = (intact.ToArray(), (table == "games" ? 2 : 4) * 4096);
+        old.AsSpan(at, 4096).CopyTo(torn.AsSpan(at));
+        File.WriteAllBytes(_lab.From("a.db"), torn);
+        _lab.Time.Advance(TimeSpan.FromDays(isDayLater ? 2 : 0));
+
+        _lab.Merge();
+
+        Assert.StartsWith("is damaged", _lab.Results["a.db"].Problem, StringComparison.Ordinal);
+        Assert.Equal(merged, _lab.Content());
+        File.WriteAllBytes(_lab.From("a.db"), intact);
+        _lab.Merge();
+        Assert.Equal(["d"], Query("SELECT move FROM moves WHERE game_id = '3'"));
+    }
+
+    [Theory]
     [InlineData("b.db", "012560124563201")]
     [InlineData("b.db", "0125601")]
     [InlineData("a.db", "012560124563201")]
@@ -728,9 +772,6 @@ public sealed class MergedDatabaseTests : IDisposable
 
         Assert.Matches("1: another game was merged with its key", Assert.Single(_lab.Rejected));
         Assert.Equal(merged, _lab.Content());
-
-        static string Moves(string all) =>
-            string.Concat(all.Select((move, n) => $"INSERT INTO moves VALUES ('1', {n}, '{move}', NULL);"));
     }
 
     [Theory]
@@ -1296,6 +1337,9 @@ public sealed class MergedDatabaseTests : IDisposable
 
         Assert.Equal(4, _lab.Rows.Values.Sum());
     }
+
+    private static string Moves(string all) =>
+        string.Concat(all.Select((move, n) => $"INSERT INTO moves VALUES ('1', {n}, '{move}', NULL);"));
 
     private static string GameOf(string name, int moves, string board) =>
         $"{Schema} INSERT INTO games VALUES ('1', '{board}', '{name}');"

@@ -41,6 +41,53 @@ public sealed class MergedReferencesTests : IDisposable
         Assert.Equal(tables == "moves" ? "players" : null, _lab.Results["a.db"].LeftOut.SingleOrDefault()?.Table);
     }
 
+    [Theory]
+    [InlineData("games", "opponent_id", "1", "players")]
+    [InlineData("games", "bestMoveId", "3", "moves")]
+    [InlineData("moves", "parent", "id - 1", "moves")]
+    [InlineData("games", "worker_id", "17", null)]
+    [InlineData("moves", "gpu_id", "0", null)]
+    [InlineData("moves", "visits", "id", null)]
+    public void A_column_that_seems_to_have_numbers_of_rows_without_a_foreign_key_is_named(
+        string table,
+        string column,
+        string value,
+        string? other
+    )
+    {
+        InSource($"ALTER TABLE {table} ADD {column} INT; UPDATE {table} SET {column} = {value}");
+
+        _lab.Merge();
+
+        Assert.Equal(
+            other is null ? null : $"{column} keeps its values, while {other} gets new numbers",
+            _lab.Results["a.db"].LeftOut.SingleOrDefault()?.Reason.Split('.')[0]
+        );
+    }
+
+    [Fact]
+    public void A_foreign_key_that_is_declared_later_corrects_the_games_that_are_merged()
+    {
+        const string opponents = "SELECT game_id || ' ' || name FROM games JOIN players ON id = opponent ORDER BY 1";
+        const string players = "CREATE TABLE players (id INTEGER PRIMARY KEY, name TEXT UNIQUE);";
+        const string games = "CREATE TABLE games (game_id TEXT PRIMARY KEY, winner REFERENCES players, opponent";
+        _lab.Merge();
+        MergeFixture.Execute(
+            _lab.From("b.db"),
+            $"{players} {games}); INSERT INTO players VALUES (1, 'bob'); INSERT INTO games VALUES ('b', 1, 1)"
+        );
+        _lab.Merge();
+        Assert.Equal(["b ann"], _lab.Query("all.db", opponents));
+
+        MergeFixture.Execute(_lab.From("declared.db"), $"{players} {games} REFERENCES players)");
+        _lab.Merge();
+
+        Assert.Equal(["b bob"], _lab.Query("all.db", opponents));
+        MergeFixture.Execute(_lab.From("b.db"), "INSERT INTO games VALUES ('c', 1, 1)");
+        _lab.Merge();
+        Assert.Equal(["b bob", "c bob"], _lab.Query("all.db", opponents));
+    }
+
     [Fact]
     public void A_row_stays_while_a_table_of_the_application_refers_to_it()
     {
