@@ -213,9 +213,9 @@ public sealed class DatabaseMerger : IDisposable
 
     private void NoteReplacement(long origin)
     {
-        var times = _origins.Replace(origin);
+        var number = _origins.Replace(origin, _newId());
         if (!_isPlan)
-            _notes.SaveReplacements(origin, times);
+            _notes.SaveReplacements(origin, number);
     }
 
     // What refused a game may have been corrected in the merged database, so it is tried again.

@@ -182,7 +182,7 @@ internal sealed class MergeNotes : IDisposable
         transaction.Commit();
     }
 
-    /// <summary>For each of the <see cref="SourceOrigins"/> whose database was replaced, how often.</summary>
+    /// <summary>For each of the <see cref="SourceOrigins"/> whose database was replaced, the number of its incarnation.</summary>
     public Dictionary<long, int> ReadReplacements()
     {
         var times = new Dictionary<long, int>();

@@ -28,11 +28,13 @@ internal sealed class SourceOrigins(string store, Dictionary<long, int> replacem
         _present = present.Select(Of).ToLookup(origin => origin | Variable);
 
     /// <summary>Notes that another database has the path now.</summary>
-    /// <returns>How often that has happened.</returns>
-    public int Replace(long origin)
+    /// <param name="origin">The path.</param>
+    /// <param name="id">A text that was never used. A counter would repeat itself in notes that were restored.</param>
+    /// <returns>The number of the new incarnation.</returns>
+    public int Replace(long origin, string id)
     {
         _replaced = null;
-        return replacements[origin] = replacements.GetValueOrDefault(origin) + 1;
+        return replacements[origin] = 1 + (int)(SqlValue.HashOfName(id) >> 34);
     }
 
     public long Current(long origin) => origin ^ ((long)replacements.GetValueOrDefault(origin) << 1);

@@ -727,6 +727,28 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal([isOther ? "13" : "15"], Query("SELECT count(*) FROM moves"));
     }
 
+    [Fact]
+    public void A_rotation_makes_no_duplicates_although_the_notes_are_restored_from_before_the_last_one()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        var notes = File.ReadAllBytes(_lab.Notes("notes.db"));
+        Rotate("1.db", "3");
+        _lab.Merge();
+        File.WriteAllBytes(_lab.Notes("notes.db"), notes);
+
+        Rotate("2.db", "4");
+
+        Assert.Equal(0, _lab.Merge().Duplicates);
+        Assert.Equal(["4"], Query("SELECT count(*) FROM games"));
+
+        void Rotate(string name, string game)
+        {
+            File.Move(_lab.From("a.db"), _lab.From(name));
+            Source("a.db", $"{Schema} INSERT INTO games (game_id) VALUES ('{game}')");
+        }
+    }
+
     [Theory]
     [InlineData("moves", false)]
     [InlineData("games", false)]
