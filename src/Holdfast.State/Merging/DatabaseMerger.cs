@@ -64,6 +64,9 @@ public sealed class DatabaseMerger : IDisposable
         _links = _notes.IsFor(rule) ? _notes.ReadLinks() : [];
     }
 
+    /// <summary>Up to this size, a source is checked whenever it has changed.</summary>
+    internal long AlwaysChecked { get; init; } = 32 << 20;
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -313,7 +316,9 @@ public sealed class DatabaseMerger : IDisposable
         var seen = _isPlan || source.IsEarlier || !isScanned ? [] : database.ListKeys(counted);
         if (isScanned)
             scan.Run();
-        if ((isDue || (isScanned && !scan.IsSelective) ? FindDamage(source) : FindDamage(scan)) is { } damage)
+        var isCheap = !source.IsEarlier && database.Bytes <= AlwaysChecked;
+        var isChecked = isDue || (isScanned && (isCheap || !scan.IsSelective));
+        if ((isChecked ? FindDamage(source) : FindDamage(scan)) is { } damage)
             throw new MergeException(damage);
         // A shared row that has changed its identity changes all games that refer to it.
         var shared = database.ReadShared();

@@ -74,6 +74,8 @@ internal sealed partial class SourceDatabase : IDisposable
 
     public int PageSize => (int)_connection.Scalar("PRAGMA main.page_size");
 
+    public long Bytes => PageSize * _connection.Scalar("PRAGMA main.page_count");
+
     public long UserVersion { get; }
 
     public long ApplicationId { get; }
@@ -239,9 +241,7 @@ internal sealed partial class SourceDatabase : IDisposable
 
     /// <summary>The memory that an average game takes at most; null without the rows of each member.</summary>
     public long? EstimateGame(long[]? rows) =>
-        rows is [> 0 and var games, ..]
-            ? 1 + (((PageSize * _connection.Scalar("PRAGMA main.page_count")) + Reader.BytesOfCells(rows)) / games)
-            : null;
+        rows is [> 0 and var games, ..] ? 1 + ((Bytes + Reader.BytesOfCells(rows)) / games) : null;
 
     public bool HasRows(TableShape table) => _filled.Contains(table);
 

@@ -32,6 +32,9 @@ internal sealed class MergeFixture : IDisposable
     /// <summary>Merged databases that have copies.</summary>
     public string[] Protected { get; set; } = [];
 
+    /// <summary>Whether sources count as too large to be checked in each run.</summary>
+    public bool AreSourcesLarge { get; set; } = true;
+
     public TestTime Time { get; } = new();
 
     public Dictionary<string, MergeResult> Results { get; } = new(StringComparer.Ordinal);
@@ -62,7 +65,7 @@ internal sealed class MergeFixture : IDisposable
         Results.Clear();
         FailedTargets.Clear();
         using var merger = new DatabaseMerger(Rule, new MergePlaces(To(""), Path.Combine(_directory.FullName, "notes"), null) { Protected = Protected }, isPlan,
-            () => string.Create(CultureInfo.InvariantCulture, $"id-{++_ids}"), () => Beat()) { Time = Time };
+            () => string.Create(CultureInfo.InvariantCulture, $"id-{++_ids}"), () => Beat()) { Time = Time, AlwaysChecked = AreSourcesLarge ? 0 : long.MaxValue };
         var names = Directory.GetFiles(From("")).Select(file => Path.GetFileName(file)!).Where(name => !name.EndsWith("-wal", StringComparison.Ordinal) && !name.EndsWith("-shm", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         var sources = (order?.Invoke(names) ?? names).Select(Source).ToList();
         merger.Begin(sources.Select(source => source.Path).ToHashSet(), Deleted.Select(TreePath.From));

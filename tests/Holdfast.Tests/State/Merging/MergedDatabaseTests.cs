@@ -749,6 +749,20 @@ public sealed class MergedDatabaseTests : IDisposable
         }
     }
 
+    [Fact]
+    public void No_game_of_a_small_source_is_merged_while_any_of_its_pages_is_damaged()
+    {
+        _lab.AreSourcesLarge = false;
+        Source("a.db", TwoGames + "CREATE TABLE other AS VALUES (1)");
+        _lab.Merge();
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3')");
+        File.WriteAllBytes(_lab.From("a.db"), [.. File.ReadAllBytes(_lab.From("a.db"))[..^4096], .. new byte[4096]]);
+
+        Assert.Equal(0, _lab.Merge().Added);
+
+        Assert.StartsWith("is damaged", _lab.Results["a.db"].Problem, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("moves", false)]
     [InlineData("games", false)]
