@@ -318,7 +318,10 @@ public sealed class DatabaseMerger : IDisposable
             scan.Run();
         var isCheap = !source.IsEarlier && database.Bytes <= AlwaysChecked;
         var isChecked = isDue || (isScanned && (isCheap || !scan.IsSelective));
-        if ((isChecked ? FindDamage(source) : FindDamage(scan)) is { } damage)
+        if (
+            ((isChecked ? FindDamage(source) ?? FindDisorder(source, database) : null) ?? FindDamage(scan)) is
+            { } damage
+        )
             throw new MergeException(damage);
         // A shared row that has changed its identity changes all games that refer to it.
         var shared = database.ReadShared();
@@ -419,6 +422,12 @@ public sealed class DatabaseMerger : IDisposable
     }
 
     // SQLite's own check keeps nobody waiting if the database is not in use.
+    // The check is one transaction, for which the writers of a large database must not wait.
+    private string? FindDisorder(MergeSource source, SourceDatabase database) =>
+        (source.IsUnused is not null || database.Bytes <= AlwaysChecked) && database.FindDisordered() is { } table
+            ? $"is damaged: the rows of {table} are not in the order of their primary key"
+            : null;
+
     private static string? FindDamage(ChangeScan scan) =>
         scan.FindUnindexed() is { } table ? $"is damaged: an index of {table} lacks rows" : null;
 

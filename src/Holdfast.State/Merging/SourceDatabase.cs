@@ -494,6 +494,34 @@ internal sealed partial class SourceDatabase : IDisposable
         return found;
     }
 
+    /// <summary>
+    /// A WITHOUT ROWID table of games whose rows are out of order, so that a search misses some; null for none.
+    /// <c>PRAGMA quick_check</c> passes it.
+    /// </summary>
+    public string? FindDisordered()
+    {
+        _connection.Execute("PRAGMA ignore_check_constraints = ON");
+        return Tree.Tables[..Tree.Members]
+            .Select(table => table.Shape)
+            .FirstOrDefault(table => table.RowId is null && IsDisordered(table))
+            ?.Name;
+
+        bool IsDisordered(TableShape table)
+        {
+            try
+            {
+                return _connection
+                    .Column($"PRAGMA main.integrity_check({TableShape.Quote(table.Name)})")
+                    .Any(line => line.StartsWith("row not in PRIMARY KEY order", StringComparison.Ordinal));
+            }
+            // Its order needs a function or collation of the application.
+            catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
+            {
+                return false;
+            }
+        }
+    }
+
     public ChangeScan Scan(PageHashes? before, KnownPages? known) => new(_connection, this, before, known);
 
     public void Dispose() => _connection.Dispose();

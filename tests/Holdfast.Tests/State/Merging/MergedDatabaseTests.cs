@@ -763,6 +763,22 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.StartsWith("is damaged", _lab.Results["a.db"].Problem, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void No_game_of_a_small_source_is_merged_while_rows_without_numbers_are_out_of_order()
+    {
+        _lab.AreSourcesLarge = false;
+        Source("a.db", TwoGames.Replace("(game_id, n))", "(game_id, n)) WITHOUT ROWID", StringComparison.Ordinal));
+        var bytes = File.ReadAllBytes(_lab.From("a.db"));
+        // The pointers to the first and the third cell, on the last page.
+        var (first, third) = (bytes.Length - 4096 + 8, bytes.Length - 4096 + 12);
+        (bytes[first + 1], bytes[third + 1]) = (bytes[third + 1], bytes[first + 1]);
+        File.WriteAllBytes(_lab.From("a.db"), bytes);
+
+        Assert.Equal(0, _lab.Merge().Added);
+
+        Assert.Contains("not in the order", _lab.Results["a.db"].Problem, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("moves", false)]
     [InlineData("games", false)]
