@@ -136,14 +136,18 @@ public static class CopyRules
     /// <param name="tree">The tree.</param>
     /// <param name="rules">All rules for it.</param>
     public static bool HasEnded(KnownTree tree, IReadOnlyList<ReplicationRule> rules) =>
-        !tree.IsThere && rules.Count > 0 && rules.All(rule => tree.Gone >= rule.Gone) && RefuseForget(tree, isForced: false) is null;
+        !tree.IsThere && rules.Count > 0 && rules.All(rule => tree.Gone >= rule.Gone) && IsGoneForGood(tree);
 
     /// <summary>Whether a job archives a tree: it belongs to its share, and has been gone for long enough.</summary>
     /// <param name="tree">The tree.</param>
     /// <param name="share">Name of the share.</param>
     /// <param name="minAge">How long it must have been gone.</param>
     public static bool IsArchivable(KnownTree tree, string share, TimeSpan minAge) =>
-        HostTree.WholeShareOf(tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && RefuseForget(tree, isForced: false) is null;
+        HostTree.WholeShareOf(tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && IsGoneForGood(tree);
+
+    // A recovered registry has no report of a node that joined after the self-backup, however lately that was there.
+    private static bool IsGoneForGood(KnownTree tree) =>
+        RefuseForget(tree, isForced: false) is null && (tree.Silence != TimeSpan.MaxValue || tree.Gone >= Patience.Gone(tree.IsEphemeral));
 
     /// <summary>Whether another copy has nothing that an archived one lacks, as far as their states tell.</summary>
     /// <param name="session">Session of the tree that the archived copy was compared in; null if it was never complete.</param>
