@@ -37,8 +37,9 @@ internal sealed record RowChange(int Table, int Ours, int Theirs, IReadOnlyList<
 /// </summary>
 internal sealed class ThreeWayMerge
 {
-    // Emptying fewer values may be a correction.
+    // Emptying fewer values, and fewer bytes, may be a correction.
     private const int CleanupValues = 3;
+    private const int CleanupBytes = 100;
 
     private readonly ColumnMap _map;
     private readonly Game _theirs;
@@ -239,8 +240,13 @@ internal sealed class ThreeWayMerge
             column =>
                 _map.Target.Tables[at].Numbers[column] < 0
                 && Enumerable.Range(0, table.Theirs.Count).All(row => ValueOf(at, row, column).IsEmpty)
-                && Enumerable.Range(0, table.Ours.Count).Count(row => !Ours.Row(at, row)[column].IsEmpty)
-                    >= CleanupValues
+                && Enumerable
+                    .Range(0, table.Ours.Count)
+                    .Select(row => Ours.Row(at, row)[column])
+                    .Where(value => !value.IsEmpty)
+                    .ToList()
+                    is var lost
+                && (lost.Count >= CleanupValues || lost.Sum(value => (long)value.Bytes.Length) >= CleanupBytes)
         );
     }
 

@@ -231,7 +231,8 @@ public sealed class MergeProofTests
                 < 7 when Pick(games) is var game => _schema.AddMove(game, $"{game}/{Next()}"),
                 7 => _schema.SetRematch(Pick(games)),
                 _ when database.Column($"SELECT tag FROM {table} ORDER BY 1") is [_, ..] tags =>
-                    $"UPDATE {table} SET {column} = {_schema.ValueOf(table, column)} WHERE tag = '{Pick(tags)}'",
+                // Emptying a long value would be a cleanup.
+                $"UPDATE {table} SET {column} = {_schema.ValueOf(table, column)} WHERE tag = '{Pick(tags)}' AND length(quote({column})) < 100",
                 _ => "",
             };
         }

@@ -780,6 +780,20 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Theory]
+    [InlineData(99, "null")]
+    [InlineData(100, "blob")]
+    public void A_long_value_of_a_game_stays_when_its_source_empties_it(int bytes, string type)
+    {
+        Source("a.db", $"{TwoGames} UPDATE games SET checked = randomblob({bytes})");
+        _lab.Merge();
+
+        Source("a.db", "UPDATE games SET checked = NULL");
+        _lab.Merge();
+
+        Assert.Equal([type, type], Query("SELECT typeof(checked) FROM games"));
+    }
+
+    [Theory]
     [InlineData("moves", false)]
     [InlineData("games", false)]
     [InlineData("moves", true)]
