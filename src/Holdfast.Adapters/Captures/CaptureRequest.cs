@@ -57,6 +57,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             if (!MayCopy) json.WriteBoolean("copy", false);
             if (IsCheckedLater) json.WriteBoolean("later", true);
             if (Place.IsReopened) json.WriteBoolean("reopened", true);
+            if (Place.IsRescue) json.WriteBoolean("rescue", true);
             json.WriteEndObject();
         }
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
@@ -78,6 +79,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
         {
             IsUnchecked = root.TryGetProperty("unchecked", out var skips) && skips.GetBoolean(),
             IsReopened = root.TryGetProperty("reopened", out var reopened) && reopened.GetBoolean(),
+            IsRescue = root.TryGetProperty("rescue", out var rescue) && rescue.GetBoolean(),
         };
         return new CaptureRequest(place, root.GetProperty("staging").GetString()!)
         {

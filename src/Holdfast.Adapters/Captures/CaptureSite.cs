@@ -133,12 +133,14 @@ public sealed class CaptureSite : IDisposable
     /// <param name="time">The clock.</param>
     /// <param name="beat">Called now and then while it goes on.</param>
     /// <param name="canLock">Whether it can be read with a lock if this fails. It is then given up sooner.</param>
+    /// <param name="isRescue">See <see cref="DatabasePlace.IsRescue"/>.</param>
+    /// <returns>False for a copy that only a rescue accepts.</returns>
     /// <exception cref="CaptureException">No copy is known to be consistent, or something could not be copied.</exception>
-    public void SetAside(TimeProvider time, Action beat, bool canLock = false)
+    public bool SetAside(TimeProvider time, Action beat, bool canLock = false, bool isRescue = false)
     {
         ArgumentNullException.ThrowIfNull(time);
         var copy = new UnlockedCopy(Calls, this, beat);
-        try { copy.Make(time, TimeSpan.FromSeconds(canLock ? 1 : 5)); }
+        try { return copy.Make(time, TimeSpan.FromSeconds(canLock ? 1 : 5), isRescue); }
         catch (IOException failure)
         {
             copy.Remove();

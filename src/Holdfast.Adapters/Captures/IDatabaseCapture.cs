@@ -15,6 +15,12 @@ public sealed record DatabasePlace(string Root, MountRule Mounts, TreePath Path,
 
     /// <summary>Whether an application opened or closed it while it was read, and will probably do so again.</summary>
     public bool IsReopened { get; init; }
+
+    /// <summary>
+    /// Whether it is copied although its application keeps the lock and has no journal on disk. A transaction that
+    /// outgrows its cache can then be half in the copy, if the file keeps its size and passes the check.
+    /// </summary>
+    public bool IsRescue { get; init; }
 }
 
 /// <summary>Makes whole copies of databases that others are at work on. Nothing is ever written where they lie.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
@@ -16,6 +17,9 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
     private const int BlockSize = 1 << 20;
     private const int BytesBetweenBeats = 64 << 20;
     private const int MinPasses = 4;
+
+    // The writes of one commit follow each other sooner.
+    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(10);
     private static readonly byte[][] Suffixes =
     [
         [],
@@ -28,30 +32,38 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
     private static ReadOnlySpan<byte> JournalMagic => [0xD9, 0xD5, 0x05, 0xF9, 0x20, 0xA1, 0x63, 0xD7];
 
     /// <summary>Makes the copy, under <see cref="CaptureSite.AsideName"/>.</summary>
+    /// <returns>False if no file shows that it is between two transactions, which only a rescue accepts.</returns>
     /// <exception cref="CaptureException">No copy is known to be consistent.</exception>
     /// <exception cref="SystemCallException">A file cannot be read or written.</exception>
-    public void Make(TimeProvider time, TimeSpan patience)
+    public bool Make(TimeProvider time, TimeSpan patience, bool isRescue)
     {
-        var began = time.GetTimestamp();
+        var (began, changed) = (time.GetTimestamp(), time.GetTimestamp());
         for (var pass = 0; pass < MinPasses || time.GetElapsedTime(began) < patience; pass++)
         {
             var (stamp, header) = (site.Stamp(out _), ReadLogHeader());
             var isRecoverable = IsRecoverable();
             var isEqual = true;
             // The log comes after the database, so it has every page that a checkpoint wrote meanwhile.
-            if (isRecoverable)
+            if (isRecoverable || isRescue)
                 isEqual = Array.ConvertAll(Suffixes, Update).All(wasEqual => wasEqual);
             site.CheckNotReplaced();
 
             // A log only grows until it is reset, which changes its header.
             if (isRecoverable && header.Length == DatabaseFiles.LogHeaderSize && header.SequenceEqual(ReadLogHeader()))
-                return;
+                return true;
 
             // Times are too coarse to show every write, so the content must have been the same in two passes as well.
             if (!isEqual || stamp != site.Stamp(out _))
+            {
+                changed = time.GetTimestamp();
                 continue;
+            }
             if (isRecoverable)
-                return;
+                return true;
+            if (isRescue && time.GetElapsedTime(changed) < Rest)
+                continue;
+            if (isRescue && HasSizeOfHeader())
+                return false;
             throw new CaptureException(
                 CaptureFault.Busy,
                 "no journal beside it shows whether a transaction is half written; "
@@ -96,6 +108,16 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
         // This end marks a commit to several databases. A further file decides on it, and is gone a moment later.
         var end = Read(journal.Number, Math.Max(0, found.Size - JournalMagic.Length), JournalMagic.Length);
         return !JournalMagic.SequenceEqual(end);
+    }
+
+    // Only a commit writes the header, so it lacks the pages that an open transaction has added.
+    private bool HasSizeOfHeader()
+    {
+        const int pagesAt = 28;
+        var header = Read(site.File, 0, DatabaseFiles.HeaderSize);
+        return header.Length == DatabaseFiles.HeaderSize
+            && DatabaseFiles.PageSizeIn(header) * (long)BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(pagesAt))
+                == EntryStat.Of(calls, site.File, TreePath.Root, out _).Size;
     }
 
     private byte[] ReadLogHeader()

@@ -76,7 +76,9 @@ public sealed class MergeSite : IDisposable
     }
 
     /// <summary>Whether a file begins like a database, or has the name of one and begins like nothing that can be read.</summary>
-    public bool IsDatabase(MergeFile file) => ReadStart(file) is var start && (HasMagic(start) || (start is not [] && DatabaseFiles.HasEnding(file.Path.Name)));
+    public bool IsDatabase(MergeFile file) => ReadStart(file) is { } start
+        ? HasMagic(start) || (start is not [] && DatabaseFiles.HasEnding(file.Path.Name))
+        : DatabaseFiles.MayBeRotated(file.Path.Name);
 
     /// <summary>Whether a file has the name of a database, but does not begin like one: it is encrypted, or something else.</summary>
     public bool IsForeign(MergeFile file) => ReadStart(file) is { } start && !HasMagic(start) && !IsWiped(file);

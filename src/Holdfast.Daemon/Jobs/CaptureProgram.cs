@@ -145,9 +145,14 @@ public static class CaptureProgram
         CaptureRequest request, CaptureSite site, SnapshotTaker taker, TimeProvider time, Action beat, bool canLock = false)
     {
         if (!request.MayCopy) return NoRoom();
-        try { site.SetAside(time, beat, canLock); }
+        bool isBetweenTransactions;
+        try { isBetweenTransactions = site.SetAside(time, beat, canLock, request.Place.IsRescue); }
         catch (CaptureException e) { return e; }
-        taker.Recover(CaptureSite.AsideName);
+        try { taker.Recover(CaptureSite.AsideName); }
+        catch (SnapshotException e) when (!isBetweenTransactions)
+        {
+            throw new CaptureException(CaptureFault.Busy, $"it is locked, and has a half-written transaction or is damaged: {e.Message}");
+        }
         return null;
     }
 

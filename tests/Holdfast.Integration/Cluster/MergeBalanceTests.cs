@@ -1,3 +1,4 @@
+using Holdfast.Integration.Databases;
 using Holdfast.Integration.Hostile;
 using Holdfast.TestKit;
 
@@ -49,6 +50,44 @@ public sealed class MergeBalanceTests : IDisposable
         var balance = Assert.Single((await hub.ReadAsync()).Balances);
         Assert.Equal((445, 443, 2), (balance.Seen, balance.Merged, balance.Waiting));
         Assert.Equal(("spot", 2), (Assert.Single(balance.Machines).Machine, balance.Machines[0].Rows));
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task Games_that_the_coordinator_deletes_from_its_own_share_are_merged_from_their_copies()
+    {
+        var hub = await StartHubAsync("target-full: 0%", "second", hasGames: true);
+        await _scene.AddStorageAsync(hub);
+        Play(hub, "a.db", "merged", 1);
+        (await hub.RunAsync("run", "merge")).Ended(0);
+
+        foreach (var (file, count) in ((string, int)[])[("a.db", 20), ("b.db", 300)])
+        {
+            Play(hub, file, file, count);
+            (await hub.RunAsync("cluster", "wait", hub.At("games", file))).Ended(0);
+            File.Delete(hub.At("games", file));
+        }
+        Play(hub, "a.db", "last", 4000);
+        (await hub.RunAsync("run", "merge")).Ended(0);
+
+        var balance = Assert.Single((await hub.ReadAsync()).Balances);
+        Assert.Equal((4321, 4321), (balance.Seen, balance.Merged));
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_database_that_stays_locked_without_a_journal_is_rescued_between_its_transactions()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var spot = _scene.Make("spot", Player);
+        Directory.CreateDirectory(spot.At("games"));
+        using var bank = Bank.Make(spot.At("games/bank"), "delete").Lock("memory", "commit", "commit");
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+
+        (await spot.RunAsync("cluster", "wait")).Ended(0);
+
+        var (last, output) = Bank.Check(Assert.Single(hub.FindCopies("bank")));
+        Assert.True(last >= 2, output);
     }
 
     [Theory]
@@ -564,8 +603,9 @@ public sealed class MergeBalanceTests : IDisposable
         );
     }
 
-    private async Task<ClusterMachine> StartHubAsync(string limit, string holder, int copies = 1)
+    private async Task<ClusterMachine> StartHubAsync(string limit, string holder, int copies = 1, bool hasGames = false)
     {
+        var games = hasGames ? """games: { kind: local, path: "{data}/games", share: games }""" : "";
         var hub = _scene.Make(
             "hub",
             $$"""
@@ -573,6 +613,7 @@ public sealed class MergeBalanceTests : IDisposable
             stores:
               copies: { kind: local, path: "{data}/copies", max-full: 99%, {{limit}}, min-free: 1% }
               sealed: { kind: local, path: "{data}/sealed", max-full: 99%, {{limit}}, min-free: 1%, encrypt: { key: "file:{data}/key", names: true } }
+              {{games}}
             jobs:
               keep: { kind: replicate, shares: games, to: {{holder}}, copies: {{copies}} }
               merge: { kind: consolidate, from: games, to: copies, key: games.game_id, into: "{board}.db", every: 365d }
@@ -580,6 +621,7 @@ public sealed class MergeBalanceTests : IDisposable
         );
         Directory.CreateDirectory(hub.At("copies"));
         Directory.CreateDirectory(hub.At("sealed"));
+        Directory.CreateDirectory(hub.At("games"));
         Assert.Equal(0, (await hub.RunAsync("key", "create", hub.At("key"))).Code);
         Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
         await hub.StartAsync();

@@ -98,10 +98,14 @@ internal sealed class AbsentCopies(
         );
         foreach (var tree in await registry.TreesAsync(now, cancellation))
         {
+            var isOwn = tree.Tree.Node == identity.Id && !tree.IsRemote;
             if (
                 HostTree.WholeShareOf(tree.Tree.Share) != share
                 || tree.IsForgotten
-                || (tree.Tree.Node == identity.Id && !tree.IsRemote)
+                || (
+                    isOwn
+                    && (HostTree.IsMerged(tree.Tree.Share) || tree.Holders.Any(copy => IsHere(copy.Node, copy.Store)))
+                )
             )
                 continue;
             var node = nodes.GetValueOrDefault(tree.Tree.Node);
@@ -117,7 +121,8 @@ internal sealed class AbsentCopies(
             // What vanished without a copy is lost, which the job that keeps copies reports.
             var isNewerElsewhere = isOnline || others.Exists(copy => here.TrueForAll(own => MayBeAhead(copy, own)));
             var isHere =
-                !isNewerElsewhere
+                isOwn
+                || !isNewerElsewhere
                 || here.Exists(copy =>
                     IsComplete(copy) || (isOnline && copy.Missing == 0 && now - copy.Confirmed <= ClusterReader.Default)
                 );
@@ -135,11 +140,12 @@ internal sealed class AbsentCopies(
             absent.Add(
                 new AbsentCopy(
                     directory,
-                    node?.Seen ?? default,
+                    isOwn ? FindLastChange(share, now) : node?.Seen ?? default,
                     isHere || isComing ? null : token => OpenAsync(tree.Tree, [.. holders.Distinct()], token)
                 )
                 {
                     IsHere = isHere,
+                    IsOwn = isOwn,
                     Interrupted = parts.Copies is { } copies
                         ? here.Min(copy => copies.FollowsSince(tree.Tree, copy.Store)) ?? now
                         : null,
@@ -161,6 +167,10 @@ internal sealed class AbsentCopies(
     /// <inheritdoc/>
     public async Task<IReadOnlyList<AbsentCopy>> ListServersAsync(string share, CancellationToken cancellation) =>
         Own is null ? [] : await Own.ListServersAsync(share, cancellation);
+
+    // Without the daemon, nothing watches the share.
+    private DateTimeOffset FindLastChange(string share, DateTimeOffset now) =>
+        parts.Shares?.FirstOrDefault(watch => watch.Name == share)?.LastChange ?? now;
 
     // A copy that had no room for a file has seen all changes, and has an earlier version of it.
     private static bool IsComplete(TreeCopy copy) => copy is { IsCurrent: true, Missing: 0 };

@@ -221,7 +221,7 @@ internal sealed class ShareRecovery(
                 Kind = EntryKind.File,
                 Size = lost.Size,
                 Mtime = lost.Mtime,
-                Mode = lost.Mode & Modes.O700,
+                Mode = lost.ForStore(keepsAcls: false).ForStore(own.Facts.Fidelity).Mode & Modes.O777,
                 Uid = lost.Uid,
                 Gid = lost.Gid,
             };

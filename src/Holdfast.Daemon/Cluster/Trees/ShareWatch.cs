@@ -34,6 +34,7 @@ internal sealed class ShareWatch : IWatchSource
     private ITimer? _timer;
     private bool _isUrgent;
     private long _changes;
+    private DateTimeOffset _lastChange;
     private volatile string? _problem;
     private readonly string _session;
     private volatile FilterSet _filters = FilterSet.Empty;
@@ -50,6 +51,7 @@ internal sealed class ShareWatch : IWatchSource
     public ShareWatch(StoreConfig store, bool isEphemeral, StoreOpener stores, string session, TimeProvider time, ILog log)
     {
         (_store, IsEphemeral, _stores, _session, _time, _log) = (store, isEphemeral, stores, session, time, log);
+        _lastChange = time.GetUtcNow();
         _reader = new JobConfig { Name = store.Share!, Kind = JobKind.Backup, From = store.Name };
         _host = new HostOpener(store.Name, OpenSourceAsync, time);
         Trees = [.. Enumerable.Range(1, store.Parts).Select(number => new SharedTree(this, store.Share!, new SharePart(number, store.Parts), session, time))];
@@ -85,6 +87,12 @@ internal sealed class ShareWatch : IWatchSource
 
     /// <summary>Rises when something changed, or may have.</summary>
     public long Changes => Interlocked.Read(ref _changes);
+
+    /// <summary>When that last rose, or the watch was made.</summary>
+    public DateTimeOffset LastChange
+    {
+        get { lock (_gate) return _lastChange; }
+    }
 
     /// <summary>Whether it may vanish at any time.</summary>
     public bool IsEphemeral { get; }
@@ -210,7 +218,7 @@ internal sealed class ShareWatch : IWatchSource
         ? throw new StoreException(_store.Name, TreePath.Root, StoreFault.Unavailable, cause)
         : await OpenStoreAsync(cancellation);
 
-    private ValueTask<IStore> OpenStoreAsync(CancellationToken cancellation) => _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
+    private ValueTask<IStore> OpenStoreAsync(CancellationToken cancellation) => _stores.OpenShareAsync(_store.Name, _reader, cancellation);
 
     // Without filters more is copied than was asked for, and nothing is missing.
     private FilterSet Parse(IReadOnlyList<string> filters)
@@ -263,6 +271,7 @@ internal sealed class ShareWatch : IWatchSource
     private void Add(Scope scope)
     {
         Interlocked.Increment(ref _changes);
+        lock (_gate) _lastChange = _time.GetUtcNow();
         Changed?.Invoke(scope);
         foreach (var (tree, changed) in Trees.Zip(PathParts.Split(scope, Trees.Count))) tree.Add(changed);
     }

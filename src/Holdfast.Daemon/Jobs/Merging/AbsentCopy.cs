@@ -3,7 +3,7 @@ using Holdfast.Engine.Cluster;
 
 namespace Holdfast.Daemon.Jobs.Merging;
 
-/// <summary>Data of another node of which local stores lack the current state, or may lack versions.</summary>
+/// <summary>Data of a node of which local stores lack the current state, or may lack versions.</summary>
 /// <param name="Directory">The directory that its copy would have in a store.</param>
 /// <param name="Changed">The last time at which it may have changed, by the clock of this machine.</param>
 /// <param name="Open">Opens it wherever it is; null while its first copy is on its way here.</param>
@@ -15,6 +15,9 @@ internal sealed record AbsentCopy(
 {
     /// <summary>Whether a local store has its current state. Only versions are fetched then.</summary>
     public bool IsHere { get; init; }
+
+    /// <summary>Whether it is this machine's own data, which no local store has a copy of.</summary>
+    public bool IsOwn { get; init; }
 
     /// <summary>The last time at which the local copies may have missed a state that other holders got.</summary>
     public DateTimeOffset? Interrupted { get; init; }

@@ -12,12 +12,19 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     private readonly Dictionary<string, DateTimeOffset> _fetched = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<StateId>> _versions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
+    private readonly HashSet<TreePath> _own = [];
     private readonly List<WaitingRows> _waiting = [];
     private Dictionary<string, FileRecord> _known = before?.Files ?? [];
     private string _generation = before?.Generation ?? "";
 
     /// <summary>Whether what earlier runs have merged has to be merged again.</summary>
     public bool IsBegunAgain => before is not null && before.Generation != _generation;
+
+    /// <summary>Whether the databases of this machine have copies, with versions.</summary>
+    public bool IsShared { get; init; }
+
+    /// <summary>Notes that a path is one of this machine, also where its copies are read.</summary>
+    public void NoteOwn(TreePath path) => _own.Add(path);
 
     /// <summary>Forgets what was merged if the process that merges has.</summary>
     public void Begin(string generation)
@@ -134,7 +141,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             IsOpen = !isDone,
             Refused = isMerged ? report.Refused : long.MaxValue,
             IsExcluded = isMerged && report.IsExcluded && report.Pending == 0,
-            UnreadAfter = known?.UnreadAfter ?? (isCopy && mayHaveLost ? known?.Modified ?? 0 : null),
+            UnreadAfter = known?.UnreadAfter ?? ((isCopy || IsShared) && mayHaveLost ? known?.Modified ?? 0 : null),
             HasOnlyGap = known is { HasOnlyGap: true, UnreadAfter: not null } && !mayHaveLost,
             Duplicates = report.Duplicates,
             Rejected = rejected,
@@ -182,6 +189,14 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             .Select(pair => pair.First)
             .ToHashSet();
         return between.Where((state, i) => (i + 1) % step == 0 || largest.Contains(state));
+    }
+
+    /// <summary>Chooses them for a file that is gone: the state that was merged last, and those after it.</summary>
+    public IEnumerable<Entry> ChooseDeleted(TreePath path, IEnumerable<Entry> states)
+    {
+        var all = states.ToList();
+        var merged = Find(path) is { } known ? known.UnreadAfter ?? known.Modified : 0;
+        return all.Skip(all.FindLastIndex(state => state.Mtime == merged) is >= 0 and var at ? at : 0);
     }
 
     /// <summary>The times between which the versions of a database on other holders have to be read; null for none.</summary>
@@ -237,7 +252,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         var (subject, parts) = (MergeRecord.KeyOf(path) + version, path.ToString().Split('/', 3));
         var since = before?.Waiting.FirstOrDefault(one => one.Subject == subject)?.Since ?? time.GetUtcNow();
         var waiting =
-            isCopy && parts is [var node, var tree, ..]
+            isCopy && !_own.Contains(path) && parts is [var node, var tree, ..]
                 ? new WaitingRows(subject, MachineOf(node, tree), rows, $"{parts[^1]} {reason}", since)
                 : new WaitingRows(subject, null, rows, $"{path} {reason}", since);
         _waiting.Add(waiting with { Path = path });

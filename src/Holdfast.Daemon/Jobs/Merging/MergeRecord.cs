@@ -184,6 +184,9 @@ internal sealed record MergeRecord(
     /// <summary>Null except after a recovery.</summary>
     public CopySearch? Search { get; init; }
 
+    /// <summary>Up to when the copies of this machine's own databases were searched for games that it has deleted.</summary>
+    public DateTimeOffset? OwnSearched { get; init; }
+
     public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
 
     public static MergeRule RuleOf(JobConfig job)
@@ -240,9 +243,10 @@ internal sealed record MergeRecord(
         version is { Was: { } state, WasDamaged: false } && MayBeMerged(job, directory, version.Path, state);
 
     public static bool MayBeMerged(JobConfig job, string directory, TreePath path, Entry state) =>
-        state is { IsFile: true, Size: >= MinDatabase }
-        && job.Filters.DecideFromRoot(path, false).Included
-        && !IsExcludedCopy(job, PathIn(directory, path));
+        MayBeMerged(job, path, state) && !IsExcludedCopy(job, PathIn(directory, path));
+
+    public static bool MayBeMerged(JobConfig job, TreePath path, Entry state) =>
+        state is { IsFile: true, Size: >= MinDatabase } && job.Filters.DecideFromRoot(path, false).Included;
 
     /// <summary>
     /// Whether a path that begins with <c>NODE.ID/SHARE</c> is no source: a rule that names the node excludes it, or it

@@ -126,6 +126,11 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     public ValueTask<IStore> OpenSourceAsync(string name, JobConfig job, CancellationToken cancellation) => OpenAsync(name, job, false, databases, cancellation);
 
+    /// <summary>Opens a store in the same way, for the nodes that copy it.</summary>
+    /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
+    public ValueTask<IStore> OpenShareAsync(string name, JobConfig job, CancellationToken cancellation) =>
+        OpenAsync(name, job, false, databases is null ? null : new RescuingCaptures(databases), cancellation);
+
     /// <summary>Opens a directory of this machine that no configuration names, to be written; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     public ValueTask<IStore> OpenDirectoryAsync(string path, CancellationToken cancellation) =>

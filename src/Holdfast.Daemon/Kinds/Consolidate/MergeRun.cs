@@ -33,12 +33,16 @@ internal sealed partial class MergeRun(
     private const string Elsewhere = "*";
     private readonly JobConfig _job = run.Job;
     private readonly bool _isPlan = run.Record.Trigger == RunTrigger.Plan;
-    private readonly MergeBalance _balance = new(last, time);
+    private readonly MergeBalance _balance = new(last, time)
+    {
+        IsShared = SharedData.CopiesOf(config, run.Job) is not null,
+    };
     private readonly List<MergeReport> _reports = [];
     private readonly List<Finding> _findings = [];
     private readonly List<Outcome> _outcomes = [];
     private readonly CopyRecords _copies = new(state);
     private readonly HashSet<(string Store, TreePath File)> _damaged = [];
+    private DateTimeOffset? _ownSearched = last?.OwnSearched;
 
     public IAbsentCopies? Cluster { get; init; }
 
@@ -194,6 +198,11 @@ internal sealed partial class MergeRun(
             await MergeVersionsAsync(share, present, cancellation);
             var files = listed.SelectMany(one => one.Files).Select(file => file.Path).Distinct();
             await FetchMissedAsync(trees, files, cancellation);
+            if (trees.Where(tree => tree.IsOwn).ToList() is [_, ..] own)
+            {
+                var here = listed.Where(one => one.Name == _job.From).SelectMany(one => one.Files);
+                _ownSearched = await SearchOwnAsync(own, [.. here.Select(file => file.Path)], cancellation);
+            }
             await SearchCopiesAsync(share, trees, cancellation);
         }
         return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
@@ -528,7 +537,11 @@ internal sealed partial class MergeRun(
         {
             Acknowledged = BalanceFindings.FindAcknowledged(_findings, open, now),
         };
-        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged) with { Search = Search };
+        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged) with
+        {
+            Search = Search,
+            OwnSearched = _ownSearched,
+        };
         record.Write(config, _job);
         var overdue = record.Waiting.Where(one => one.IsOverdue(now)).ToList();
         // A database with a finding of its own needs no second one.
