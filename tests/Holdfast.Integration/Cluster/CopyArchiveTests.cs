@@ -87,6 +87,41 @@ public sealed class CopyArchiveTests : IDisposable
         Assert.Equal((1, true), (damaged.Code, damaged.Output.Contains("text/7.jsonl", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task Copies_stay_while_games_wait_in_an_earlier_version()
+    {
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
+              cold: { kind: local, path: "{data}/cold" }
+            jobs:
+              keep: { kind: replicate, shares: games, to: copies, copies: 1 }
+              merge: { kind: consolidate, from: games, key: games.game_id, into: all.db, every: 365d }
+              old: { kind: archive, from: games, to: cold, min-age: 1s, only-if: merge, target-full: 0%, every: 365d }
+            """);
+        foreach (var store in new[] { "copies", "cold" }) Directory.CreateDirectory(hub.At(store));
+        await SucceedAsync(hub, "cluster", "init", "--name", "hub");
+        await hub.StartAsync();
+        var box = _scene.Make("box", Shared);
+        Directory.CreateDirectory(box.At("games"));
+        await ClusterFixture.JoinAsync(hub, box, "source");
+        foreach (var sql in new[] { "CREATE TABLE games (game_id); INSERT INTO games VALUES ('a'), ('twice'), ('twice')", "DELETE FROM games WHERE game_id = 'twice'" })
+        {
+            ClusterMachine.Run("sqlite3", box.At("games/selfplay.db"), sql);
+            await SucceedAsync(box, "cluster", "wait");
+        }
+        await hub.RunAsync("run", "merge");
+        await box.Daemon!.KillAsync();
+        box.Configure(Shared.Replace(", share: games", "", StringComparison.Ordinal));
+        await box.StartAsync();
+
+        var refused = await Eventually.PollAsync(() => hub.RunAsync("run", "old"), answer => answer.Code != 0, answer => $"the share to be gone: {answer.Output}", ClusterFixture.Patience);
+
+        Assert.Contains("selfplay.db has an earlier version that has rows", refused.Output + refused.Error, StringComparison.Ordinal);
+    }
+
     private static async Task<bool> IsKilledAsync(ClusterMachine hub, TimeSpan limit)
     {
         using var process = hub.Start("run", "old");

@@ -187,6 +187,14 @@ internal sealed record MergeRecord(
     /// <summary>Up to when the copies of this machine's own databases were searched for games that it has deleted.</summary>
     public DateTimeOffset? OwnSearched { get; init; }
 
+    /// <summary>Rows of a copy that are not merged, and that nobody has given up; null for none.</summary>
+    public WaitingRows? FindWaiting(TreePath directory) =>
+        Waiting.FirstOrDefault(rows =>
+            !rows.IsAcknowledged
+            && rows.Subject.StartsWith(KeyOf(directory), StringComparison.Ordinal)
+            && rows.Subject[KeyOf(directory).Length..] is ['/' or ' ', ..] or []
+        );
+
     public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
 
     public static MergeRule RuleOf(JobConfig job)

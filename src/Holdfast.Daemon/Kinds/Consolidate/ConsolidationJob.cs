@@ -102,7 +102,9 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         if (unlisted is [var first, ..]) return $"{first.Path} {first.Message}";
         try
         {
-            if ((await CompareAsync(job, from, files, cancellation)).Find(report => !IsMerged(report) && !report.IsForeign) is not { Database: { } path } report) return null;
+            if ((await CompareAsync(job, from, files, cancellation)).Find(report => !IsMerged(report) && !report.IsForeign) is not { Database: { } path } report)
+                // The archive has no earlier versions, and rows may wait in those.
+                return MergeRecord.Read(config, job)?.FindWaiting(directory)?.Reason;
             return $"{SharedData.OriginalOf(share, path)} {report.Problem ?? DescribeLack(report)}";
         }
         catch (JobException e) { return e.Message; }
