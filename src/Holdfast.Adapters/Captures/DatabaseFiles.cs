@@ -61,12 +61,6 @@ public static partial class DatabaseFiles
     public static bool HasEnding(ReadOnlySpan<byte> name) =>
         name.EndsWith(".db"u8) || name.EndsWith(".db3"u8) || name.EndsWith(".sqlite"u8) || name.EndsWith(".sqlite3"u8);
 
-    /// <summary>Whether a name is like that of a database, also with a number or time behind it, as in <c>a.db.1</c>.</summary>
-    public static bool MayBeRotated(ReadOnlySpan<byte> name) => RotatedName().IsMatch(TreePath.Show(name));
-
-    [GeneratedRegex(@"\.(?:db3?|sqlite3?)(?:[.-][0-9._T-]+)?$", RegexOptions.CultureInvariant)]
-    private static partial Regex RotatedName();
-
     /// <summary>The database in a name like <c>a.db.gz</c> or <c>a.db.1.zst</c>; null for other names.</summary>
     public static string? FindUncompressedName(string name) =>
         CompressedName().Match(name) is { Success: true } found ? found.Groups[1].Value : null;

@@ -75,10 +75,10 @@ public sealed class MergeSite : IDisposable
         }
     }
 
-    /// <summary>Whether a file begins like a database, or has the name of one and begins like nothing that can be read.</summary>
+    /// <summary>Whether a file begins like a database, or has the name of one. For one that cannot be read, the size of whole pages is enough.</summary>
     public bool IsDatabase(MergeFile file) => ReadStart(file) is { } start
         ? HasMagic(start) || (start is not [] && DatabaseFiles.HasEnding(file.Path.Name))
-        : DatabaseFiles.MayBeRotated(file.Path.Name);
+        : DatabaseFiles.HasEnding(file.Path.Name) || Examine(file)?.Size % DatabaseFiles.SmallestPage == 0;
 
     /// <summary>Whether a file has the name of a database, but does not begin like one: it is encrypted, or something else.</summary>
     public bool IsForeign(MergeFile file) => ReadStart(file) is { } start && !HasMagic(start) && !IsWiped(file);
@@ -88,7 +88,7 @@ public sealed class MergeSite : IDisposable
 
     /// <summary>Holds a database, to be read: the one that has the name now. Copies of other nodes' databases are replaced each time these change.</summary>
     /// <exception cref="CaptureException">It cannot or must not be read.</exception>
-    public CaptureSite Hold(MergeFile file) => CaptureSite.OpenAsThisUser(_from, file.Path, FindInode(file), _notes, _isConfined);
+    public CaptureSite Hold(MergeFile file) => CaptureSite.OpenAsThisUser(_from, file.Path, Examine(file)?.Inode ?? file.Inode, _notes, _isConfined);
 
     /// <summary>Reads from the <see cref="ServedFile"/> in the directory with the databases.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
@@ -115,15 +115,15 @@ public sealed class MergeSite : IDisposable
         return start[..(int)Math.Max(0, Calls.PRead(number, start, 0))];
     }
 
-    private ulong FindInode(MergeFile file)
+    private Entry? Examine(MergeFile file)
     {
         try
         {
             using var held = _from.Hold(file.Path);
-            return EntryStat.Of(Calls, held.Number, file.Path, out _).Inode;
+            return EntryStat.Of(Calls, held.Number, file.Path, out _);
         }
         // Opening it says more.
-        catch (SystemCallException) { return file.Inode; }
+        catch (SystemCallException) { return null; }
     }
 
     private static int OwnerOf(int directory)

@@ -40,7 +40,11 @@ internal sealed class HookCaller(IPathResolver paths, IAccounts accounts, Secret
     private async Task<HookResult> ProgramAsync(HookConfig hook, HookCall call, CancellationToken cancellation)
     {
         var resolved = paths.Resolve(hook.Command[0]);
-        if (resolved.End is not { Kind: PathStepKind.File }) return Failed($"{hook.Command[0]}: {resolved.Trouble ?? "program not found"}");
+        if (resolved.End is not { Kind: PathStepKind.File })
+        {
+            var advice = hook.Command is [var only] && only.Contains(' ', StringComparison.Ordinal) ? "; write a program and its arguments as a list" : "";
+            return Failed($"{hook.Command[0]}: {resolved.Trouble ?? "program not found"}{advice}");
+        }
         if (ProgramTrust.Problem(resolved, hook.IsPrivileged ? 0 : self.User) is { } problem) return Failed($"not run: {problem}");
         if (hook.IsPrivileged && !self.IsRoot && !HostAbilities.MayBecomeRoot)
             return Failed("not run: it is privileged, which needs root; for the service, run 'holdfast service install' again");
