@@ -127,6 +127,21 @@ public sealed class MergeTests
         Assert.Equal("game of 65533\ngame of 65534\n", Shell.Run("sqlite3 \"$1\" \"SELECT game_id FROM games ORDER BY 1\"", lab.Copy("merged_2p.db")));
     }
 
+    [Fact]
+    public async Task A_source_that_the_owner_of_the_merged_databases_cannot_read_is_named_whatever_its_name()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root merges as another user");
+        using var lab = MakeLab();
+        Shell.Run("""
+            sqlite3 "$1/sp.games" "CREATE TABLE games(game_id TEXT PRIMARY KEY, num_players INT)"; seq 1000 > "$1/secret"
+            chmod 600 "$1/sp.games" "$1/secret"; chmod 755 "$1"; chown 65534 "$2"
+            """, lab.Source(""), lab.Copy(""));
+
+        var run = (await lab.RunAsync("run", "merge")).Ended(1);
+
+        Assert.Contains("1 database not merged, such as sp.games", run.Output + run.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("to", 0)]
     [InlineData("other", 1)]
