@@ -43,7 +43,7 @@ internal static class ClusterForgetHandler
         await merge.RunAsync(cancellation);
         if (await registry.ForgetAsync(states, call.Has("force"), cancellation) is { } refusal) throw new UsageException($"{node}: {refusal}");
         await call.NoteAsync("cluster forget", $"{node}: {string.Join(", ", trees.Select(one => one.Tree.Id.Share))}");
-        await call.Sink.OutputAsync("The nodes that hold these copies remove them now; those that are away do so when they are back. See: holdfast cluster nodes", cancellation);
+        await call.Sink.OutputAsync("The nodes that hold these copies remove them now, or 15 minutes after the start of the coordinator; those that are away do so when they are back. See: holdfast cluster nodes", cancellation);
         return ExitCode.Done;
     }
 

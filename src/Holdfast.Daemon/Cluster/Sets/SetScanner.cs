@@ -69,7 +69,10 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
     {
         var unreadable = await CheckAsync(cancellation) ?? await HashAsync(cancellation);
         var isOutdated =
-            _listing is null || share.Changes != _shareChanges || Interlocked.Read(ref _changes) != _listedChanges;
+            _listing is null
+            || (share.Problem is not null && !share.IsRemote)
+            || share.Changes != _shareChanges
+            || Interlocked.Read(ref _changes) != _listedChanges;
         if (isOutdated && time.GetElapsedTime(_lastListing.Ended) < _lastListing.Took * PauseFactor)
             return false;
         if (isOutdated)

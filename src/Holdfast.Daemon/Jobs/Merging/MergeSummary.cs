@@ -48,8 +48,8 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     private IReadOnlyList<MergeReport> Incomplete { get; } =
         [.. reports.Where(report => report.Table is not null).GroupBy(report => report.Merged, StringComparer.Ordinal).Select(same => same.MaxBy(report => report.Empty)!)];
 
-    /// <summary>Rows that were rejected, as many as are listed.</summary>
-    public IReadOnlyList<MergeReport> Rejected { get; } = [.. reports.Where(report => report.Key is not null)];
+    /// <summary>Rows that were rejected, as many as are listed. Several versions of a database can have the same one.</summary>
+    public IReadOnlyList<MergeReport> Rejected { get; } = [.. reports.Where(report => report.Key is not null).DistinctBy(row => (row.Database, row.Key))];
 
     /// <summary>Whether something could not be merged. Files that only have the name of a database are no failure.</summary>
     public bool HasProblems =>
@@ -68,7 +68,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
                 Replaces = replaced,
                 Done = added + replaced,
                 Failed = Databases.Count(IsFailure),
-                Skipped = Databases.Sum(report => report.Rejected),
+                Skipped = Databases.Sum(report => report.Rejected) - (reports.Count(report => report.Key is not null) - Rejected.Count),
             };
         }
     }

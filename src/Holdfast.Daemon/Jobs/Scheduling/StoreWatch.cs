@@ -61,9 +61,10 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
     // Returns the pause until the next attempt; null for none.
     private async Task<TimeSpan?> WatchOnceAsync(CancellationToken cancellation)
     {
+        string? identity = null;
         try
         {
-            var identity = source.Identify(store);
+            identity = source.Identify(store);
             await using var watcher = await source.OpenAsync(store, cancellation);
             if (watcher is null)
             {
@@ -79,7 +80,11 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
             _trouble = e.Message;
         }
         Report(null);
-        return Reopen;
+        if (identity is null) return Reopen;
+        // A directory that is removed and made again is watched again at once.
+        var failed = time.GetTimestamp();
+        await PeriodicTask.PollAsync(CheckIdentity, time, () => Task.FromResult(time.GetElapsedTime(failed) >= Reopen || source.Identify(store) != identity), cancellation);
+        return TimeSpan.Zero;
     }
 
     private async Task FollowAsync(IStoreWatcher watcher, string? identity, CancellationToken cancellation)

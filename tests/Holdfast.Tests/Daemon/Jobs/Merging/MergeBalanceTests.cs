@@ -310,6 +310,26 @@ public sealed class MergeBalanceTests
         Assert.Equal([20, 30, 60], times.Where(time => file.MayBeLastWithGames(new StateId(time))));
     }
 
+    [Fact]
+    public void A_game_that_several_versions_have_is_rejected_once()
+    {
+        var version = new MergeReport
+        {
+            Database = Database,
+            Rejected = 1,
+            Refused = 1,
+        };
+        var row = new MergeReport
+        {
+            Database = Database,
+            Key = "g1",
+            Refused = 1,
+            Problem = "it has no board",
+        };
+
+        Assert.Equal(1, new MergeSummary([version, row, version, row]).Tally.Skipped);
+    }
+
     private MergeRecord Run(MergeRecord? before, Action<MergeBalance> work)
     {
         var balance = new MergeBalance(before, _time);
