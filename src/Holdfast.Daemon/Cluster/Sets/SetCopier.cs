@@ -62,6 +62,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
         await using var basis = current is null ? null : await DamageIn(place).OpenAsync(store, current, ownsStore: false, cancellation);
         await using var tree = await open(basis, cancellation);
         await SetListing.RequireAsync(tree, set, cancellation);
+        await RemoveLeftoversAsync(tree, store, cancellation);
         var hashes = await CopyAsync(place, delivery.Job, source, tree, store, cancellation);
         // Files that changed meanwhile belong to another set.
         await SetListing.RequireAsync(tree, set, cancellation);
@@ -133,19 +134,22 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
         return hashes;
     }
 
-    /// <summary>Makes sure that what was copied is the set, and nothing else: an earlier attempt may have left files of another one.</summary>
+    /// <summary>Removes what an earlier attempt has copied of another set, which takes the room of this one.</summary>
+    private static async Task RemoveLeftoversAsync(IStore tree, IStore store, CancellationToken cancellation)
+    {
+        if (await store.StatAsync(SetDirectory.Incoming, cancellation) is null) return;
+        var wanted = await SetDirectory.AsIncoming(tree).ListAsync(ListRequest.Everything, cancellation).ToDictionaryAsync(entry => entry.Path, cancellationToken: cancellation);
+        var others = await store.ListAsync(new ListRequest(Scope.Of([new ScopeItem(SetDirectory.Incoming, true)]), FilterSet.Empty), cancellation)
+            .Where(entry => !wanted.TryGetValue(entry.Path, out var same) || (entry.IsFile && !(same.Size == entry.Size && store.Facts.Fidelity.SameMtime(same.Mtime, entry.Mtime))))
+            .ToListAsync(cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
+        await SetDirectory.RemoveAsync(store, others, cancellation);
+    }
+
+    /// <summary>Makes sure that what was copied is the set, and nothing else.</summary>
     private static async Task CompleteAsync(IStore tree, IStore store, FileSet set, CancellationToken cancellation)
     {
         await using var incoming = new RelocatedStore(store, SetDirectory.Incoming, TreePath.Root, new Entry { Path = TreePath.Root, Kind = EntryKind.Directory });
-        if (IsComplete(await SetListing.ReadAsync(incoming, cancellation))) return;
-        var wanted = new HashSet<TreePath>();
-        await foreach (var entry in SetDirectory.AsIncoming(tree).ListAsync(ListRequest.Everything, cancellation)) wanted.Add(entry.Path);
-        var others = new List<Entry>();
-        await foreach (var entry in store.ListAsync(new ListRequest(Scope.Of([new ScopeItem(SetDirectory.Incoming, true)]), FilterSet.Empty), cancellation))
-        {
-            if (!wanted.Contains(entry.Path)) others.Add(entry);
-        }
-        await SetDirectory.RemoveAsync(store, others, cancellation);
         if (IsComplete(await SetListing.ReadAsync(incoming, cancellation))) return;
         var lacking = await tree.ListAsync(ListRequest.Everything, cancellation).Where(entry => entry.IsFile)
             .FirstOrDefaultAsync(async (file, token) => (await incoming.StatAsync(file.Path, token))?.Size != file.Size, cancellation);

@@ -148,7 +148,12 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 );
             if (unreached is not null)
                 Notices.Add(
-                    new() { Merged = tree, Notice = $"may lack edits of the application, because during the recovery {unreached}; once it is back, they are among its versions" }
+                    new()
+                    {
+                        Merged = tree,
+                        Notice =
+                            $"may lack edits of the application, because during the recovery {unreached}; once it is back, they are among its versions",
+                    }
                 );
             _recreated.Clear();
             foreach (var same in held.OfFiles((name, _) => isWanted(name)))

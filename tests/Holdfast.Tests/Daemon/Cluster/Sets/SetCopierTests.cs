@@ -153,6 +153,22 @@ public sealed class SetCopierTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_files_of_an_abandoned_set_make_room_before_the_next_one_is_copied()
+    {
+        Write("new", "new");
+        Directory.CreateDirectory(In("sets", "incoming"));
+        File.WriteAllText(In("sets", "incoming", "abandoned"), "large");
+        var faults = new Faults();
+        faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("new"));
+        var (copier, delivery) = (new SetCopier(_config, _state, _stores, () => "run", _time), await DeliveryAsync());
+
+        await Assert.ThrowsAsync<StoreException>(() => copier.ReceiveAsync(_config.FindStore("sets")!, delivery, "training@hub",
+            async (_, token) => new FaultyStore(await _stores.OpenAsync("training", null, writable: false, token), faults), Cancellation));
+
+        Assert.Empty(Directory.GetFiles(In("sets", "incoming")));
+    }
+
+    [Fact]
     public async Task A_file_that_cannot_be_copied_is_named()
     {
         Write("good", "good");
