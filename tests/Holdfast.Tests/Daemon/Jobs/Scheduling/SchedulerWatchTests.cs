@@ -107,6 +107,22 @@ public sealed class SchedulerWatchTests
     }
 
     [Fact]
+    public void A_directory_that_is_removed_and_made_again_is_watched_again_within_seconds()
+    {
+        using var stage = Watched();
+        stage.Watchers.Remove("lab");
+        (stage.Identity, stage.Refusals["lab"]) = ("", new IOException("it does not exist"));
+        stage.Advance(10);
+        Assert.Empty(stage.Watchers);
+
+        stage.Refusals.Clear();
+        stage.Identity = "new directory";
+        stage.Advance(10);
+
+        Assert.Single(stage.Watchers);
+    }
+
+    [Fact]
     public void What_changes_during_a_run_is_handled_by_the_next()
     {
         using var stage = Watched();
