@@ -212,10 +212,7 @@ internal sealed class SharedRows(
             .ToArray();
         if (
             !isPlan
-            && (
-                known is null
-                || (known.Origin == source.Origin && !source.IsEarlier && !known.Values.SequenceEqual(fingerprint))
-            )
+            && (known is null || (IsOrigin(known) && !source.IsEarlier && !known.Values.SequenceEqual(fingerprint)))
         )
             HasWritten |=
                 0
@@ -223,15 +220,24 @@ internal sealed class SharedRows(
                     .Prepare("REPLACE INTO holdfast_shared VALUES (?1, ?2, ?3, ?4)")
                     .Bind(1, subject)
                     .Bind(2, number)
-                    .Bind(3, source.Origin)
+                    .Bind(3, source.Origins.Current(source.Origin))
                     .Bind(4, MemoryMarshal.AsBytes(fingerprint.AsSpan()))
                     .Run();
         return number;
     }
 
+    // A database that has replaced another under its name must not change the rows that the other's games refer to.
+    private bool IsOrigin(Known? known) =>
+        known is not null
+        && (
+            source.IsEarlier
+                ? SourceOrigins.IsIncarnation(known.Origin, source.Origin)
+                : known.Origin == source.Incarnation
+        );
+
     // Games of the database that it came from would get the values of another one.
     private bool Contradicts(MergedTable table, SqlValue[] row, int[] columns, Known known) =>
-        known.Origin != source.Origin
+        !IsOrigin(known)
         && columns
             .Where(column => !row[column].IsNull && !rule.LetsDiffer(table.Shape, column))
             .Select(column => HashOf(table, column, row[column]))
@@ -380,7 +386,7 @@ internal sealed class SharedRows(
     )
     {
         var (member, updated) = (map.Source.Tables[table], new List<int>());
-        var isOrigin = known?.Origin == source.Origin;
+        var isOrigin = IsOrigin(known);
         foreach (
             var column in map.Inserted(table)
                 .Where(column => column != member.OwnNumber && row[column].Hash != ours[column].Hash)

@@ -89,6 +89,29 @@ public sealed class MergedReferencesTests : IDisposable
     }
 
     [Fact]
+    public void A_database_that_replaces_another_does_not_change_the_model_of_its_games()
+    {
+        Replace("old");
+        Replace("new");
+
+        Assert.Equal(["old"], _lab.Query("all.db", "SELECT sha FROM models"));
+        Assert.Contains("another sha", Assert.Single(_lab.Rejected), StringComparison.Ordinal);
+
+        void Replace(string sha)
+        {
+            File.Delete(_lab.From("a.db"));
+            InSource(
+                $"""
+                CREATE TABLE models (id INTEGER PRIMARY KEY, name UNIQUE, sha);
+                CREATE TABLE games (game_id TEXT PRIMARY KEY, model REFERENCES models);
+                INSERT INTO models VALUES (1, 'best', '{sha}'); INSERT INTO games VALUES ('{sha}', 1);
+                """
+            );
+            _lab.Merge();
+        }
+    }
+
+    [Fact]
     public void A_row_stays_while_a_table_of_the_application_refers_to_it()
     {
         _lab.Merge();
