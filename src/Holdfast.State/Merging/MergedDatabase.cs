@@ -552,6 +552,12 @@ internal sealed class MergedDatabase
             );
             return;
         }
+        if (ReusedKey.HasOtherRecord(game, _map.Target, merge))
+        {
+            game.IsMerged = false;
+            game.End(game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded, Reused);
+            return;
+        }
         var isCorrection = succession == Succession.Correction;
         if (isCorrection && merge.Changes.Exists(change => change.Ours >= 0) && MayBeOutdated(game, entry))
         {

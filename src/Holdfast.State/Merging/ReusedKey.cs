@@ -85,6 +85,26 @@ internal static partial class ReusedKey
             || !isCommon(one.Column, one.Value);
     }
 
+    /// <summary>
+    /// Whether a game of one row, which shares no time or id with the merged one, has another record in place of its
+    /// longest text. A game that goes on or is corrected keeps the beginning or the end of that.
+    /// </summary>
+    public static bool HasOtherRecord(Game game, TableTree tree, ThreeWayMerge merge)
+    {
+        if (game.Size.Rows > 1 || merge.Changes is not [{ Table: 0, Ours: 0, Theirs: 0, Columns: var changed }])
+            return false;
+        var (ours, columns) = (merge.Ours.Row(0, 0).ToArray(), tree.Tables[0].Content);
+        var longest = columns.MaxBy(column => ours[column].Bytes.Length);
+        var (before, after) = (ours[longest], merge.ValueOf(0, 0, longest));
+        return changed.Contains(longest)
+            && (before.Type, after.Type) is (SqlType.Text, SqlType.Text)
+            && IsRecord(before)
+            && IsRecord(after)
+            && !before.Bytes.StartsWith(after.Bytes[..Distinctive])
+            && !before.Bytes.EndsWith(after.Bytes[^Distinctive..])
+            && !columns.Except(changed).Any(column => IsTimeOrId(ours[column]));
+    }
+
     private static bool IsRecord(SqlValue value) =>
         value.Type is SqlType.Text or SqlType.Blob
         && value.Bytes.Length >= MinRecord

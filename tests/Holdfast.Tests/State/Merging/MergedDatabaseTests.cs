@@ -794,6 +794,26 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Theory]
+    [InlineData("d4 d5 c4 e6 Nc3 Nf6 Bg5 Be7", true)]
+    [InlineData("e4 e5 Nf3 Nc6 Bb5 a6 Ba4 Nf6 O-O", false)]
+    [InlineData("1.e4 e5 Nf3 Nc6 Bb5 a6 Ba4 Nf6", false)]
+    public void A_game_of_one_row_without_a_time_is_another_one_if_its_record_begins_and_ends_otherwise(
+        string next,
+        bool isOther
+    )
+    {
+        const string first = "e4 e5 Nf3 Nc6 Bb5 a6 Ba4 Nf6";
+        Source("a.db", $"CREATE TABLE games (game_id PRIMARY KEY, moves); INSERT INTO games VALUES ('1', '{first}')");
+        _lab.Merge();
+
+        Source("a.db", $"UPDATE games SET moves = '{next}'");
+        _lab.Merge();
+
+        Assert.Equal([isOther ? first : next], Query("SELECT moves FROM games"));
+        Assert.Equal(isOther, _lab.Rejected.Count == 1);
+    }
+
+    [Theory]
     [InlineData("moves", false)]
     [InlineData("games", false)]
     [InlineData("moves", true)]
