@@ -12,6 +12,7 @@ internal sealed class MergeProgress(TimeProvider time, ClusterState? known = nul
     // A run may have begun before a version was made, or before the copy on its own node was updated.
     private const int Runs = 3;
     private static readonly TimeSpan CatchingUp = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Undoable = TimeSpan.FromHours(1);
 
     private volatile ClusterState? _view = known;
     private long _readUntil;
@@ -36,17 +37,22 @@ internal sealed class MergeProgress(TimeProvider time, ClusterState? known = nul
         (_candidate, _runs) = (time.GetUtcNow().ToUnixTimeSeconds(), 0);
     }
 
-    /// <summary>Returns a test for the versions of a copy that must be kept; null if no job merges the copy.</summary>
+    /// <summary>Returns a test for the versions of a copy that must be kept; null if none must.</summary>
     /// <param name="copy">The copy.</param>
     /// <param name="needsRoom">Whether the store is full. If it is not, <see cref="MergePlace.Hold"/> applies too.</param>
     public Func<TrashedVersion, bool>? FindHold(HeldCopy copy, bool needsRoom)
     {
         if (
             _view?.Rules.FirstOrDefault(rule => rule.Name == copy.Rule)?.Merging is not { } merging
-            || HostTree.IsMerged(copy.Share)
             || !merging.Shares.Contains(HostTree.WholeShareOf(copy.Share), StringComparer.Ordinal)
         )
             return null;
+        // Only its versions can undo a wrong edit of a merged database.
+        if (HostTree.IsMerged(copy.Share))
+        {
+            var recent = (time.GetUtcNow() - Undoable).ToUnixTimeSeconds();
+            return needsRoom ? null : version => version.Was is { IsFile: true } && version.Span.Until > recent;
+        }
         var kept = needsRoom
             ? long.MaxValue
             : ((_view.UnmergedSince ?? time.GetUtcNow()) - merging.Hold).ToUnixTimeSeconds();

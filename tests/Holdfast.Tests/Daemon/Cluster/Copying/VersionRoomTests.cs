@@ -80,6 +80,23 @@ public sealed class VersionRoomTests : CopyFixture
         Assert.Equal((isWaiting, false), (Runs.Merging!.FindHold(games, needsRoom: false)!(version), Runs.Merging.FindHold(games, needsRoom: true)!(version)));
     }
 
+    [Theory]
+    [InlineData(59, true)]
+    [InlineData(61, false)]
+    public async Task Versions_of_merged_databases_stay_for_an_hour_while_there_is_room(int minutes, bool isHeld)
+    {
+        var rule = new ReplicationRule("keep", ["games"], ["copies"], 2) { Merging = new MergePlace("hub", ["games"], []) };
+        Runs.Merging!.Note(new ClusterState { Registry = new RegistryVersion(1, "instance", 1), Rules = [rule] });
+        var merged = await CopyAsync(HostTree.MergedNameOf("games", "merge"));
+        for (var i = 0; i < 2; i++) await ChangeAsync(merged, $"g{i}");
+        Time.Advance(TimeSpan.FromMinutes(minutes));
+
+        var store = (await State.Stores.ListAsync(Cancellation)).Single(store => store.Name == CopyRuns.NameOf(merged));
+        var version = await State.Versions.OfStoreAsync(store.Uuid, Cancellation).SingleAsync(Cancellation);
+        Assert.Equal(isHeld, Runs.Merging.FindHold(merged, needsRoom: false)!(version));
+        Assert.Null(Runs.Merging.FindHold(merged, needsRoom: true));
+    }
+
     [Fact]
     public async Task Versions_of_a_small_database_take_little_more_than_one_of_them()
     {
