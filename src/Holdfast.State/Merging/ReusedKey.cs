@@ -87,7 +87,7 @@ internal static partial class ReusedKey
 
     /// <summary>
     /// Whether a game of one row, which shares no time or id with the merged one, has another record in place of its
-    /// longest text. A game that goes on or is corrected keeps the beginning or the end of that.
+    /// longest text. Further moves or a correction leave the beginning or the end of that text unchanged.
     /// </summary>
     public static bool HasOtherRecord(Game game, TableTree tree, ThreeWayMerge merge)
     {

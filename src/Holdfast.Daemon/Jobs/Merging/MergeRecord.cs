@@ -187,7 +187,7 @@ internal sealed record MergeRecord(
     /// <summary>Up to when the copies of this machine's own databases were searched for games that it has deleted.</summary>
     public DateTimeOffset? OwnSearched { get; init; }
 
-    /// <summary>Rows of a copy that are not merged, and that nobody has given up; null for none.</summary>
+    /// <summary>Rows of a copy that are not merged, and whose finding is not acknowledged; null for none.</summary>
     public WaitingRows? FindWaiting(TreePath directory) =>
         Waiting.FirstOrDefault(rows =>
             !rows.IsAcknowledged
