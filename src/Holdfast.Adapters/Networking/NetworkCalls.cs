@@ -35,7 +35,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
     private long _calls;
     private long _tries;
 
-    /// <summary>Calls made, and tries they took.</summary>
+    /// <summary>Calls made, and tries they took. The rest of a call that got further counts as another.</summary>
     public (long Calls, long Tries) Count => (Interlocked.Read(ref _calls), Interlocked.Read(ref _tries));
 
     /// <summary>How patient it is.</summary>
@@ -53,7 +53,9 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
     /// <param name="bytes">Bytes that are sent. They extend the time limit, because they can wait unseen in a proxy.</param>
     /// <param name="call">Makes one try.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<T> CallAsync<T>(string what, TreePath path, long bytes, Func<Try, CancellationToken, Task<T>> call, CancellationToken cancellation)
+    /// <param name="progress">A count that rises when the call gets further for good. Tries that raise it are not counted.</param>
+    public async Task<T> CallAsync<T>(string what, TreePath path, long bytes, Func<Try, CancellationToken, Task<T>> call, CancellationToken cancellation,
+        Func<long>? progress = null)
     {
         Interlocked.Increment(ref _calls);
         var began = time.GetTimestamp();
@@ -63,6 +65,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
             await _throttle.WaitAsync(cancellation);
             Failure failure;
             Exception error;
+            var before = progress?.Invoke();
             try
             {
                 Interlocked.Increment(ref _tries);
@@ -90,11 +93,19 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 _throttle.Pause(failure.RetryAfter ?? _backoff.After(Math.Min(number, 10), random));
                 continue;
             }
+            if (progress?.Invoke() > before)
+            {
+                _breaker.Succeeded();
+                note?.Invoke($"{store}: {what} {path}: {error.Message}; resuming");
+                Interlocked.Increment(ref _calls);
+                tries = 1;
+                continue;
+            }
             _breaker.Failed(isRepeatedTimeout: tries > 1 && error is TimeoutException);
             if (tries++ >= rules.MaxAttempts || (rules.NeedsAnswerToRetry && _shortest is null) || !_budget.TrySpend()) throw error;
             note?.Invoke($"{store}: {what} {path}: {error.Message}; retrying");
             if (failure.RetryAfter is { } asked) _throttle.Pause(asked < rules.LongestRetryAfter ? asked : throw error);
-            else await Task.Delay(_backoff.After(number, random), time, cancellation);
+            else await Task.Delay(_backoff.After(tries - 1, random), time, cancellation);
         }
     }
 

@@ -1,36 +1,51 @@
+using System.Threading.Channels;
+
 namespace Holdfast.Adapters.Networking;
 
 /// <summary>
-/// Lets transfers take turns while a connection keeps breaking. Together they would share the time between two breaks,
-/// and none might finish.
+/// Lets uploads that cannot resume take turns while connections keep breaking. Together they would share the time
+/// between two breaks, and none might finish.
 /// </summary>
-internal sealed class TransferTurns : IDisposable
+/// <param name="isBreak">Whether an error may be that of a broken connection.</param>
+internal sealed class TransferTurns(Func<Exception, bool> isBreak)
 {
-    private const int FirstAttemptAlone = 3;
+    // The time of smaller uploads is mostly latency.
+    private const long Negligible = 32 << 10;
+    private const int MaxBreaks = 3;
     private const int SuccessesNeeded = 4;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Channel<bool> _turn = Channel.CreateBounded<bool>(1);
+    private int _breaks;
     private int _left;
 
-    /// <summary>Makes an attempt: at once, or after the others if attempts have failed lately.</summary>
-    public async Task<T> RunAsync<T>(Try attempt, Func<Task<T>> transfer, CancellationToken cancellation)
+    /// <summary>Makes an attempt: at once, or after the others if several in a row have broken lately.</summary>
+    public async Task<T> RunAsync<T>(long bytes, Func<Task<T>> transfer, CancellationToken cancellation)
     {
-        if (attempt.Number >= FirstAttemptAlone || (attempt.MayHaveBeenDone && Volatile.Read(ref _left) > 0))
-            Volatile.Write(ref _left, SuccessesNeeded);
-        if (Volatile.Read(ref _left) <= 0)
+        if (bytes <= Negligible)
             return await transfer();
-        using (StallTimer.Current?.Suspend())
-            await _turn.WaitAsync(cancellation);
+        var isAlone = Volatile.Read(ref _left) > 0;
+        if (isAlone)
+        {
+            using (StallTimer.Current?.Suspend())
+                await _turn.Writer.WriteAsync(true, cancellation);
+        }
         try
         {
             var result = await transfer();
-            Interlocked.Decrement(ref _left);
+            Volatile.Write(ref _breaks, 0);
+            if (isAlone)
+                Interlocked.Decrement(ref _left);
             return result;
+        }
+        catch (Exception e) when (isBreak(e))
+        {
+            if (isAlone || Interlocked.Increment(ref _breaks) >= MaxBreaks)
+                Volatile.Write(ref _left, SuccessesNeeded);
+            throw;
         }
         finally
         {
-            _turn.Release();
+            if (isAlone)
+                _turn.Reader.TryRead(out _);
         }
     }
-
-    public void Dispose() => _turn.Dispose();
 }

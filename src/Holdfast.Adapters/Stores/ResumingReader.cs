@@ -22,7 +22,8 @@ internal abstract class ResumingReader(
     Stream? content = null
 ) : ContentReader(entry)
 {
-    private const int Attempts = 8;
+    /// <summary>How often in a row a connection may break without delivering anything.</summary>
+    public const int Attempts = 8;
     private long _offset;
     private int _attempts;
     private bool _skipsHash;

@@ -24,7 +24,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         .. (request.Chosen ?? []).SelectMany(path => path.Parent.AndAbove()),
     ];
     private readonly HashSet<TreePath> _missing = [.. request.Only ?? []];
-    private readonly ConcurrentDictionary<TreePath, TreePath> _unreadable = new();
+    private readonly ConcurrentDictionary<TreePath, UnreadableFile> _unreadable = new();
 
     // For each group of hard links: its first name that was listed, and how many names were not.
     private readonly Dictionary<ulong, (TreePath First, long Unlisted)> _links = [];
@@ -106,8 +106,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Files in the last listing that have further names outside of it.</summary>
     public IReadOnlyList<TreePath> PartlyListed => [.. _links.Values.Select(group => group.First)];
 
-    /// <summary>Files that are damaged or cannot be read, with their paths in the store.</summary>
-    public IReadOnlyDictionary<TreePath, TreePath> Unreadable => _unreadable;
+    /// <summary>Files that are damaged or cannot be read.</summary>
+    public IReadOnlyDictionary<TreePath, UnreadableFile> Unreadable => _unreadable;
 
     /// <summary>Those of <see cref="RestoreRequest.Only"/> that were not listed.</summary>
     public IReadOnlyCollection<TreePath> Missing => _missing;
@@ -210,11 +210,11 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
                 {
                     Xattrs = own.HasAcl ? await past.ReadXattrsAsync(Inside(expected.Path), cancellation) : own,
                 };
-            return new Reader(content, expected, () => NoteUnreadable(expected.Path));
+            return new Reader(content, expected, error => NoteUnreadable(expected.Path, error));
         }
         catch (StoreException e) when (e is not PreconditionFailedException)
         {
-            NoteUnreadable(expected.Path);
+            NoteUnreadable(expected.Path, e);
             throw;
         }
     }
@@ -268,7 +268,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         : _base.IsRoot ? path
         : SourceList.Join(_base, path);
 
-    private void NoteUnreadable(TreePath path) => _unreadable[path] = Inside(path);
+    private void NoteUnreadable(TreePath path, StoreException error) =>
+        _unreadable[path] = new UnreadableFile(Inside(path), error);
 
     private StoreException ReadOnly(TreePath path) =>
         new(Facts.Name, path, StoreFault.Denied, "earlier versions are read-only");
@@ -425,7 +426,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     }
 
     /// <summary>A content with the name and metadata that it is restored with.</summary>
-    private sealed class Reader(IContentReader content, Entry listed, Action unreadable) : IContentReader
+    private sealed class Reader(IContentReader content, Entry listed, Action<StoreException> unreadable)
+        : IContentReader
     {
         // The entry stays in memory until the file is recorded, so the listed one is used where it says the same.
         public Entry Entry { get; } =
@@ -452,7 +454,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             }
             catch (StoreException e) when (e is not PreconditionFailedException)
             {
-                unreadable();
+                unreadable(e);
                 throw;
             }
         }

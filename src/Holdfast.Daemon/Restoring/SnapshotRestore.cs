@@ -214,7 +214,8 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [],
             Unreadable = past.Unreadable,
             HasOtherCopies = await past
-                .Unreadable.Values.ToAsyncEnumerable()
+                .Unreadable.Values.Select(file => file.Place)
+                .ToAsyncEnumerable()
                 .AnyAsync(HasOtherCopiesAsync, cancellation),
             Failed = [.. result.Failed, .. past.Missing],
             Left =

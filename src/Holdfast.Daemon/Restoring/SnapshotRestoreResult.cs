@@ -36,6 +36,7 @@ internal sealed record SnapshotRestoreResult(RunRecord Run, IReadOnlyList<Findin
     /// <summary>Directories that were created, if files are missing that another copy may have.</summary>
     public IReadOnlyCollection<TreePath> Created { get; init; } = [];
 
-    /// <summary>Files that are damaged in the copy or cannot be read there, with their paths in its store.</summary>
-    public IReadOnlyDictionary<TreePath, TreePath> Unreadable { get; init; } = new Dictionary<TreePath, TreePath>();
+    /// <summary>Files that are damaged in the copy or cannot be read there.</summary>
+    public IReadOnlyDictionary<TreePath, UnreadableFile> Unreadable { get; init; } =
+        new Dictionary<TreePath, UnreadableFile>();
 }

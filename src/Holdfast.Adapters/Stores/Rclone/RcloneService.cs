@@ -15,6 +15,7 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// <param name="calls">Retries and timeouts.</param>
 internal sealed class RcloneService(string store, string remote, IRcloneLine line, NetworkCalls calls)
 {
+    private readonly TransferTurns _turns = new(error => error is StoreException { Fault: StoreFault.Transient } || RcloneErrors.Classify(error).Kind == FailureKind.Passing);
     private string? _singleTry;
 
     /// <summary>The connection to rclone.</summary>
@@ -143,6 +144,10 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
         try { return await calls.CallAsync(what, path, bytes, call, cancellation); }
         catch (Exception e) when (RcloneErrors.Translate(store, path, e) is var translated && !ReferenceEquals(translated, e)) { throw translated; }
     }
+
+    /// <summary>Makes a call that uploads content.</summary>
+    public Task<T> UploadAsync<T>(TreePath path, long bytes, Func<Try, CancellationToken, Task<T>> call, CancellationToken cancellation) =>
+        CallAsync("write", path, bytes, (number, token) => _turns.RunAsync(bytes, () => call(number, token), token), cancellation);
 
     private async Task<RcloneItem?> LookAsync(string name, CancellationToken cancellation)
     {

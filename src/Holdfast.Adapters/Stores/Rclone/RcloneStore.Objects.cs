@@ -7,8 +7,6 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// <content>Files in the format of another program.</content>
 internal sealed partial class RcloneStore : IObjectStore
 {
-    private const int MaxBreaks = 8;
-
     // A store that has no marker of Holdfast is opened for reading, and so without a server.
     private readonly Lazy<ContentServer> _objectServer = new(() => new ContentServer());
 
@@ -23,46 +21,27 @@ internal sealed partial class RcloneStore : IObjectStore
             }
         );
 
-    public async ValueTask<int> ReadObjectAsync(
+    public ValueTask<int> ReadObjectAsync(
         TreePath path,
         long offset,
         Memory<byte> buffer,
         CancellationToken cancellation
     )
     {
-        var (filled, breaks) = (0, 0);
-        while (filled < buffer.Length)
+        return new ObjectRange(_bandwidth, Options, Translate).ReadAsync(buffer, OpenAsync, cancellation);
+
+        // Disposing the stream ends the response.
+        async Task<(Stream, long?)> OpenAsync(int filled)
         {
-            using var response = await _service.OpenAsync(
-                RclonePaths.Of(path),
-                offset + filled,
-                path,
-                cancellation,
-                offset + buffer.Length
-            );
-            try
-            {
-                await using var content = await response.Content.ReadAsStreamAsync(cancellation);
-                for (var read = -1; read != 0 && filled < buffer.Length; filled += read)
-                {
-                    read = await content.ReadAsync(
-                        buffer[filled..],
-                        _service.Rules.TryLimit,
-                        Options.Time,
-                        cancellation
-                    );
-                    await _bandwidth.TakeAsync(read, cancellation);
-                }
-                break;
-            }
-            catch (Exception e)
-                when (e is (IOException or TimeoutException or HttpRequestException) and not StoreException)
-            {
-                if (++breaks > MaxBreaks)
-                    throw RcloneErrors.Translate(Name, path, e);
-            }
+            var (start, end) = (offset + filled, offset + buffer.Length);
+            var response = await _service.OpenAsync(RclonePaths.Of(path), start, path, cancellation, end);
+            return (await response.Content.ReadAsStreamAsync(cancellation), null);
         }
-        return filled;
+
+        Exception? Translate(Exception error) =>
+            RcloneErrors.Classify(error).Kind == FailureKind.Permanent
+                ? null
+                : RcloneErrors.Translate(Name, path, error);
     }
 
     public async ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation)
@@ -73,30 +52,15 @@ internal sealed partial class RcloneStore : IObjectStore
         )
             throw StoreErrors.Exists(Name, file.Path);
         var name = RclonePaths.Of(_features.HasObjects ? file.Path : file.NewTemporary());
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                using var upload = new RcloneUpload(
-                    _service,
-                    _server ?? _objectServer.Value,
-                    _bandwidth,
-                    Name,
-                    file.Path,
-                    name
-                );
-                await using var content = new InMemoryContent(file.Content, file.Path);
-                await upload.RunAsync(
-                    content,
-                    file.Content.Count,
-                    Options.Time.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000,
-                    cancellation
-                );
-                break;
-            }
-            // Unlike a file, it is in memory, and its loss would end the whole run.
-            catch (StoreException e) when (e.Fault == StoreFault.Transient && attempt < _service.Rules.MaxAttempts) { }
-        }
+        using var upload = new RcloneUpload(
+            _service,
+            _server ?? _objectServer.Value,
+            _bandwidth,
+            Name,
+            file.Path,
+            name
+        );
+        await upload.RunAsync(file.Content, Options.Time.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000, cancellation);
         if (!_features.HasObjects)
             await _service.MoveAsync(name, RclonePaths.Of(file.Path), file.Content.Count, file.Path, cancellation);
     }

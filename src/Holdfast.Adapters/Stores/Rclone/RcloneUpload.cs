@@ -29,38 +29,65 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
     public async ValueTask<(RcloneItem Made, ContentHash Hash)> RunAsync(IContentReader? content, long? size, long mtime, CancellationToken cancellation)
     {
         using var pieces = new ContentParts(content, _check);
-        ContentHash? hash = null;
-        if (size is { } expected && expected <= Small)
-        {
-            var buffer = ArrayPool<byte>.Shared.Rent((int)expected + 1);
-            try
-            {
-                _length = await pieces.FillAsync(buffer, 0, (int)expected + 1, cancellation);
-                if (_length != expected) throw new PreconditionFailedException(store, path, $"its content has {_length} bytes or more, expected {expected}");
-                hash = pieces.Finish();
-                await bandwidth.TakeAsync(_length, cancellation);
-                await SendAsync(expected, mtime, (stream, token) => stream.WriteAsync(buffer.AsMemory(0, (int)expected), token).AsTask(), mayRepeat: true, cancellation);
-            }
-            finally { ArrayPool<byte>.Shared.Return(buffer); }
-        }
-        else
+        if (size is not { } expected || expected > Small)
         {
             await SendAsync(size, mtime, (stream, token) => PassAsync(pieces, stream, size, token), mayRepeat: false, cancellation);
-            hash = pieces.Finish();
+            return (await CheckAsync(cancellation), pieces.Finish());
         }
-        var made = await service.LookAsync(name, path, cancellation) ?? throw Lost("the uploaded file does not exist");
-        if (made.Size >= 0 && made.Size != _length) throw Lost($"the file in the store has {made.Size} bytes, {_length} were sent");
-        if (made.Hash is not null && _check is not null && Convert.ToHexStringLower(_check.GetHashAndReset()) is var ours && made.Hash != ours)
-            throw Lost("the file in the store has another hash than what was sent");
-        return (made, hash);
+        var buffer = ArrayPool<byte>.Shared.Rent((int)expected + 1);
+        try
+        {
+            var length = await pieces.FillAsync(buffer, 0, (int)expected + 1, cancellation);
+            if (length != expected) throw new PreconditionFailedException(store, path, $"its content has {length} bytes or more, expected {expected}");
+            await SendAsync(buffer.AsMemory(0, length), mtime, cancellation);
+        }
+        finally { ArrayPool<byte>.Shared.Return(buffer); }
+        return (await CheckAsync(cancellation), pieces.Finish());
+    }
+
+    /// <summary>Uploads content that is in memory.</summary>
+    public async ValueTask RunAsync(ReadOnlyMemory<byte> content, long mtime, CancellationToken cancellation)
+    {
+        _check?.AppendData(content.Span);
+        await SendAsync(content, mtime, cancellation);
+        await CheckAsync(cancellation);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _check?.Dispose();
 
+    private async Task<RcloneItem> CheckAsync(CancellationToken cancellation)
+    {
+        var made = await service.LookAsync(name, path, cancellation) ?? throw Lost("the uploaded file does not exist");
+        if (made.Size >= 0 && made.Size != _length) throw Lost($"the file in the store has {made.Size} bytes, {_length} were sent");
+        if (made.Hash is not null && _check is not null && Convert.ToHexStringLower(_check.GetHashAndReset()) is var ours && made.Hash != ours)
+            throw Lost("the file in the store has another hash than what was sent");
+        return made;
+    }
+
+    private async Task SendAsync(ReadOnlyMemory<byte> content, long mtime, CancellationToken cancellation)
+    {
+        await SendAsync(content.Length, mtime, async (stream, token) =>
+        {
+            for (_length = 0; _length < content.Length;)
+            {
+                var piece = content[(int)_length..(int)Math.Min(content.Length, _length + Piece)];
+                await WriteAsync(stream, piece, token);
+                _length += piece.Length;
+            }
+        }, mayRepeat: true, cancellation);
+        _length = content.Length;
+    }
+
+    private async Task WriteAsync(Stream stream, ReadOnlyMemory<byte> piece, CancellationToken cancellation)
+    {
+        using (_timer?.Suspend()) await bandwidth.TakeAsync(piece.Length, cancellation);
+        await stream.WriteAsync(piece, cancellation);
+    }
+
     private async Task SendAsync(long? size, long mtime, Func<Stream, CancellationToken, Task> send, bool mayRepeat, CancellationToken cancellation)
     {
-        await service.CallAsync("write", path, size ?? 0, async (number, inTime) =>
+        await service.UploadAsync(path, size ?? 0, async (number, inTime) =>
         {
             if (number.MayHaveBeenDone && !mayRepeat) throw Lost("the upload timed out");
             _timer = StallTimer.Current;
@@ -99,8 +126,7 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
                 var following = await ReadAsync(pieces, next, cancellation);
                 if (_length > size || (following == 0 && size is { } expected && _length != expected))
                     throw _failure = new PreconditionFailedException(store, path, $"its content has {_length} bytes, expected {size}");
-                using (_timer?.Suspend()) await bandwidth.TakeAsync(held, cancellation);
-                await stream.WriteAsync(kept.AsMemory(0, held), cancellation);
+                await WriteAsync(stream, kept.AsMemory(0, held), cancellation);
                 (kept, next, held) = (next, kept, following);
             }
         }

@@ -28,7 +28,7 @@ internal sealed class S3Service : IDisposable
     private readonly SemaphoreSlim _inFlight;
     private readonly SemaphoreSlim _rangeBuffers;
     private readonly TransferWindow _parts;
-    private readonly TransferTurns _turns = new();
+    private readonly TransferTurns _turns = new(error => S3Errors.Classify(error).Kind == FailureKind.Passing);
     private readonly PastObjects? _past;
     private long _received;
     private bool? _knowsTags;
@@ -325,7 +325,6 @@ internal sealed class S3Service : IDisposable
         Unfinished.Dispose();
         _inFlight.Dispose();
         _rangeBuffers.Dispose();
-        _turns.Dispose();
     }
 
     /// <summary>Sends a request, and translates its errors.</summary>
@@ -336,7 +335,7 @@ internal sealed class S3Service : IDisposable
             // The lock would expire while its renewal waits for slow uploads.
             if (path == S3Lock.Shown) return await Calls.CallAsync(what, path, bytes, call, cancellation);
             await _inFlight.WaitAsync(cancellation);
-            try { return await Calls.CallAsync(what, path, bytes, call, cancellation); }
+            try { return await Calls.CallAsync(what, path, bytes, (number, token) => _turns.RunAsync(bytes, () => call(number, token), token), cancellation); }
             finally { _inFlight.Release(); }
         }
         catch (Exception e) when (S3Errors.Translate(_name, path, e) is var translated && translated != e) { throw translated; }
@@ -565,11 +564,11 @@ internal sealed class S3Service : IDisposable
     public async Task<SentPart> PutPartAsync(string key, TreePath path, string upload, int number, ArraySegment<byte> content, byte[] sha256, CancellationToken cancellation)
     {
         using var slot = await _parts.EnterAsync(content.Count, cancellation);
-        return await CallAsync("write a part of", path, content.Count, (attempt, token) => _turns.RunAsync(attempt, async () =>
+        return await CallAsync("write a part of", path, content.Count, async (_, token) =>
         {
             using var response = await CheckedAsync(() => OfPart(key, upload, number).WithBody(content, sha256), token);
             return new SentPart(number, S3Responses.ETag(response), _sendsSha256 ? Convert.ToBase64String(sha256) : null);
-        }, token), cancellation);
+        }, cancellation);
     }
 
     /// <summary>The parts of an upload by number; null when the server does not know the upload.</summary>

@@ -7,8 +7,6 @@ namespace Holdfast.Adapters.Stores.S3;
 /// <content>Files in the format of another program.</content>
 internal sealed partial class S3Store : IObjectStore
 {
-    private const int MaxBreaks = 8;
-
     public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
         TreePath folder,
         CancellationToken cancellation
@@ -24,51 +22,26 @@ internal sealed partial class S3Store : IObjectStore
             .ToListAsync(cancellation);
     }
 
-    public async ValueTask<int> ReadObjectAsync(
+    public ValueTask<int> ReadObjectAsync(
         TreePath path,
         long offset,
         Memory<byte> buffer,
         CancellationToken cancellation
     )
     {
-        var (filled, breaks) = (0, 0);
-        while (filled < buffer.Length)
+        return new ObjectRange(_service.Bandwidth, Options, Translate).ReadAsync(buffer, OpenAsync, cancellation);
+
+        async Task<(Stream, long?)> OpenAsync(int filled)
         {
-            var (head, opened) =
-                await _service.OpenAsync(
-                    _keys.Of(path),
-                    path,
-                    offset + filled,
-                    null,
-                    cancellation,
-                    end: offset + buffer.Length
-                ) ?? throw StoreErrors.NotFound(Name, path);
-            await using var content = opened;
-            var end = (int)Math.Min(head.Size - offset, buffer.Length);
-            try
-            {
-                for (int read; filled < end; filled += read)
-                {
-                    read = await content.ReadAsync(
-                        buffer[filled..end],
-                        Options.Rules.TryLimit,
-                        Options.Time,
-                        cancellation
-                    );
-                    await _service.Bandwidth.TakeAsync(
-                        read > 0 ? read : throw new EndOfStreamException(),
-                        cancellation
-                    );
-                }
-                break;
-            }
-            catch (Exception e) when (S3Errors.Classify(e).Kind != FailureKind.Permanent)
-            {
-                if (++breaks > MaxBreaks)
-                    throw S3Errors.Translate(Name, path, e);
-            }
+            var (start, end) = (offset + filled, offset + buffer.Length);
+            var (head, content) =
+                await _service.OpenAsync(_keys.Of(path), path, start, null, cancellation, end: end)
+                ?? throw StoreErrors.NotFound(Name, path);
+            return (content, head.Size - start);
         }
-        return filled;
+
+        Exception? Translate(Exception error) =>
+            S3Errors.Classify(error).Kind == FailureKind.Permanent ? null : S3Errors.Translate(Name, path, error);
     }
 
     public async ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation)

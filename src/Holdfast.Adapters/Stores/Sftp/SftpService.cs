@@ -39,8 +39,8 @@ internal sealed class SftpService(string store, SftpPool pool, NetworkCalls call
 
     /// <summary>Runs a call that transfers content, on its own connection where possible.</summary>
     /// <exception cref="StoreException">It failed.</exception>
-    public Task<T> TransferAsync<T>(string what, TreePath path, long bytes, Func<SftpSession, Try, CancellationToken, Task<T>> call, CancellationToken cancellation) =>
-        MakeAsync(() => null, true, what, path, bytes, call, cancellation);
+    public Task<T> TransferAsync<T>(string what, TreePath path, long bytes, Func<SftpSession, Try, CancellationToken, Task<T>> call, CancellationToken cancellation,
+        Func<long>? progress = null) => MakeAsync(() => null, true, what, path, bytes, call, cancellation, progress);
 
     /// <summary>Runs a call on a preferred connection while it is open, otherwise on another one.</summary>
     /// <exception cref="StoreException">It failed.</exception>
@@ -65,9 +65,9 @@ internal sealed class SftpService(string store, SftpPool pool, NetworkCalls call
     public ValueTask DisposeAsync() => pool.DisposeAsync();
 
     private async Task<T> MakeAsync<T>(Func<SftpSession?> wished, bool carries, string what, TreePath path, long bytes, Func<SftpSession, Try, CancellationToken, Task<T>> call,
-        CancellationToken cancellation)
+        CancellationToken cancellation, Func<long>? progress = null)
     {
-        try { return await calls.CallAsync(what, path, bytes, (number, token) => TryAsync(wished(), carries ? bytes : null, number, call, token, cancellation), cancellation); }
+        try { return await calls.CallAsync(what, path, bytes, (number, token) => TryAsync(wished(), carries ? bytes : null, number, call, token, cancellation), cancellation, progress); }
         catch (Exception e) when (e is IOException and not StoreException or TimeoutException) { throw Translate(path, e); }
         // The caller must not continue on the thread that receives responses.
         finally { await Task.Yield(); }

@@ -48,18 +48,15 @@ internal sealed partial class SftpStore : IObjectStore
     )
     {
         var filled = 0;
-        while (true)
-        {
-            var before = Interlocked.Read(ref _objectBytes);
-            try
-            {
-                await _service.TransferAsync("read", path, buffer.Length, ReadRestAsync, cancellation);
-                break;
-            }
-            // Reads queue on a connection, so attempts do not count while any of them gets further.
-            catch (StoreException e)
-                when (e.Fault == StoreFault.Transient && Interlocked.Read(ref _objectBytes) > before) { }
-        }
+        // Reads queue on a connection, so the progress of any of them counts.
+        await _service.TransferAsync(
+            "read",
+            path,
+            buffer.Length,
+            ReadRestAsync,
+            cancellation,
+            () => Interlocked.Read(ref _objectBytes)
+        );
         await _bandwidth.TakeAsync(filled, cancellation);
         return filled;
 

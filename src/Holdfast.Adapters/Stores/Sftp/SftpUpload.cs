@@ -63,18 +63,13 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
         using var hasher = new ContentHasher(ContentHasher.KindFor(content.Entry));
         if (checkpoints is not null && content.Entry is { IsSizeUnknown: false, IsGenerated: false, IsSparse: false } && content.Entry.Size >= options.ResumedFrom)
             await ResumeAsync(checkpoints, hasher, cancellation);
-        while (true)
-        {
-            var (before, unsettled) = (_acknowledged, _unsettled.Bytes);
-            try
-            {
-                var made = await service.TransferAsync("write", _path, content.Entry.Size,
-                    (session, number, token) => SendAsync(session, hasher, before > 0 || number.MayHaveBeenDone, token, cancellation), cancellation);
-                await (_checkpoint ?? Task.CompletedTask);
-                return (made, hasher.Finish());
-            }
-            catch (StoreException e) when (IsDisconnection(e) && (_acknowledged > before || _unsettled.Bytes < unsettled)) { /* attempts that got further do not count */ }
-        }
+        var isResumed = _acknowledged > 0;
+        // Acknowledged and synced data each count as progress.
+        var made = await service.TransferAsync("write", _path, content.Entry.Size,
+            (session, number, token) => SendAsync(session, hasher, isResumed || number.MayHaveBeenDone, token, cancellation), cancellation,
+            () => (2 * _acknowledged) - _unsettled.Bytes);
+        await (_checkpoint ?? Task.CompletedTask);
+        return (made, hasher.Finish());
     }
 
     /// <inheritdoc/>

@@ -62,6 +62,7 @@ internal sealed class RestoreFromCopies(
         var (missing, exit) = (request.Only, ExitCode.Done);
         var expected = new Dictionary<TreePath, ContentHash>();
         var unreadable = new Dictionary<TreePath, TreePath>();
+        var isCutOff = false;
         var (isNewPlace, created) = (request.IsNewPlace, new HashSet<TreePath>());
         var failures = new Dictionary<string, Exception>(StringComparer.Ordinal);
         var damaged = new List<(RestoreRequest Request, IEnumerable<TreePath> Files)>();
@@ -124,8 +125,10 @@ internal sealed class RestoreFromCopies(
                     ExpectsAll = !isLastOfStore,
                 };
                 var ended = await restore(asked);
+                var broken = ended.Unreadable.Where(file => file.Value.IsDamaged).ToDictionary();
+                isCutOff |= broken.Count < ended.Unreadable.Count;
                 if (!ended.MetRun)
-                    damaged.Add((asked, ended.Unreadable.Keys));
+                    damaged.Add((asked, broken.Keys));
                 if (failure is not null)
                     await report(
                         $"{copy.Store}: used the versions that its server kept, because the store cannot be used as it is now: {(failure as StoreException)?.Cause ?? failure.Message}"
@@ -142,8 +145,8 @@ internal sealed class RestoreFromCopies(
                     expected.TryAdd(path, hash);
                 isNewPlace |= ended.IsNewPlace;
                 created.UnionWith(ended.Created);
-                foreach (var (path, place) in ended.Unreadable)
-                    unreadable[path] = place;
+                foreach (var (path, file) in broken)
+                    unreadable[path] = file.Place;
                 if (missing.Count == 0)
                     return exit == ExitCode.Done ? RestoreTargets.Exit(ended) : exit;
                 if (ended.Run.State is not (RunState.Partial or RunState.Succeeded))
@@ -190,6 +193,10 @@ internal sealed class RestoreFromCopies(
         foreach (var cause in unusable)
             await report(cause);
         var lost = (missing ?? []).Where(unreadable.ContainsKey).Select(path => unreadable[path]).ToList();
+        if (isCutOff && missing?.Count > lost.Count)
+            await report(
+                "Some files could not be fetched, which does not mean that they are damaged. Once the store delivers them, repeat the command to finish the restore"
+            );
         if (lost.Count == 0)
             return ExitCode.Failed;
         if (request.MaySalvage)

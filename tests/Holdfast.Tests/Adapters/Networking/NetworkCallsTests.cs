@@ -35,6 +35,20 @@ public sealed class NetworkCallsTests
     }
 
     [Fact]
+    public async Task Tries_that_get_further_count_against_no_limit()
+    {
+        var calls = Calls(Hasty with { MaxAttempts = 2, Budget = 1 });
+
+        await Assert.ThrowsAsync<IOException>(() => calls.CallAsync<int>("read", TreePath.Root, 0, (_, _) =>
+        {
+            _tries++;
+            throw new IOException("reset");
+        }, Cancellation, progress: () => Math.Min(_tries, 50)));
+
+        Assert.Equal(52, _tries);
+    }
+
+    [Fact]
     public async Task A_connection_that_takes_too_long_is_no_cancelled_call()
     {
         await Assert.ThrowsAsync<TimeoutException>(() => Call(Calls(Hasty with { MaxAttempts = 2, BreaksAfter = 100 }), _ => new TaskCanceledException("no connection in time")));

@@ -4,31 +4,45 @@ namespace Holdfast.Tests.Adapters.Networking;
 
 public sealed class TransferTurnsTests
 {
+    private const long Large = 1 << 20;
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    // In the history, x is a break, r a refusal, and o a success.
     [Theory]
-    [InlineData(2, 0, true)]
-    [InlineData(3, 0, false)]
-    [InlineData(3, 3, true)]
+    [InlineData("xx", Large, true)]
+    [InlineData("xxx", Large, false)]
+    [InlineData("xxx", 100, true)]
+    [InlineData("xxox", Large, true)]
+    [InlineData("rrr", Large, true)]
+    [InlineData("xxxooo", Large, false)]
+    [InlineData("xxxoooo", Large, true)]
+    [InlineData("xxxoooxo", Large, false)]
     public async Task Transfers_take_turns_after_repeated_breaks_until_some_have_succeeded(
-        int attempt,
-        int successes,
+        string history,
+        long bytes,
         bool isParallel
     )
     {
-        using var turns = new TransferTurns();
-        await QuickAsync(attempt);
-        for (var i = 0; i < successes; i++)
-            await QuickAsync(1);
+        var turns = new TransferTurns(error => error is TimeoutException);
+        foreach (var outcome in history)
+        {
+            var attempt = outcome switch
+            {
+                'x' => Task.FromException<bool>(new TimeoutException()),
+                'r' => Task.FromException<bool>(new IOException()),
+                _ => Task.FromResult(true),
+            };
+            var error = await Record.ExceptionAsync(() => turns.RunAsync(Large, () => attempt, Cancellation));
+            Assert.Same(attempt.Exception?.InnerException, error);
+        }
         var end = new TaskCompletionSource<bool>();
 
-        var slow = turns.RunAsync(new Try(1), () => end.Task, Cancellation);
-        var next = QuickAsync(1);
+        var slow = turns.RunAsync(Large, () => end.Task, Cancellation);
+        var next = turns.RunAsync(bytes, () => Task.FromResult(true), Cancellation);
 
         Assert.Equal(isParallel, next.IsCompleted);
         end.SetResult(true);
         await Task.WhenAll(slow, next);
-
-        Task QuickAsync(int number) => turns.RunAsync(new Try(number), () => Task.FromResult(true), Cancellation);
     }
 }
