@@ -100,6 +100,9 @@ internal sealed class BlobReader(Repository repository) : IAsyncDisposable
                         : _pages.ReadAsync(copy, stored.AsMemory(0, blob.Length), cancellation)
                 );
             repository.Key.OpenBlob(blob, stored.AsSpan(0, length), plain.Buffer.AsSpan(0, plain.Length));
+            // Its pack was only away, or was put back from a copy of the repository.
+            if (copy.IsDamaged)
+                repository.Index.RemoveDamage(pack, blob.Blob);
             if (key is not null && cached is null)
                 repository.Index.Put(CachedKind.Tree, key, stored.AsSpan(0, length));
             return plain;

@@ -207,6 +207,13 @@ internal sealed class SeriesWriter(
         // The next run looks again for what this snapshot lacks.
         if (checkedIn == generation || lacksFiles)
             _repository.Note(Notes.CheckedOf(pair), lacksFiles ? 0 : generation);
+        if (writer.LacksFiles && run.State == RunState.Succeeded)
+            throw new StoreException(
+                _repository.Files.Store,
+                TreePath.Root,
+                StoreFault.Other,
+                "the snapshot lacks files whose content the repository has lost"
+            );
 
         async Task<SnapshotFile> DescribeSavedAsync(SnapshotFile? before)
         {

@@ -61,6 +61,9 @@ public interface IRepositoryIndex : IDisposable
     /// <summary>Marks a pack as damaged, with some of its blobs.</summary>
     void AddDamage(ObjectId pack, IReadOnlySet<Blob> damaged);
 
+    /// <summary>Removes the mark of a blob that was read intact. Its pack stays suspect.</summary>
+    void RemoveDamage(ObjectId pack, Blob intact);
+
     /// <summary>Replaces the marks of a pack that was read completely.</summary>
     /// <param name="pack">The pack.</param>
     /// <param name="damaged">Its damaged blobs.</param>

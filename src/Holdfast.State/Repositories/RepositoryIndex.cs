@@ -220,6 +220,10 @@ public sealed class RepositoryIndex : IRepositoryIndex
         Change(() => Mark(NumberOf(pack), isSuspect: true, _ => damaged.Select(blob => (blob, true))));
 
     /// <inheritdoc/>
+    public void RemoveDamage(ObjectId pack, Blob intact) =>
+        Change(() => Mark(NumberOf(pack), isSuspect: true, _ => [(intact, false)]));
+
+    /// <inheritdoc/>
     public void MarkDamaged(ObjectId pack, IReadOnlySet<Blob> damaged, bool isSuspect) =>
         Change(() =>
             Mark(

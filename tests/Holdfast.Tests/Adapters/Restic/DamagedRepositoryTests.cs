@@ -106,6 +106,22 @@ public sealed class DamagedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Files_whose_pack_was_away_for_a_while_stay_in_the_snapshots()
+    {
+        _repository.WriteNoise("mail", 100_000);
+        await Stage.DayAsync();
+        var pack = _repository.Files("data")[0];
+        File.Move(pack, Stage.Place("away"));
+        Assert.Equal(ExitCode.Failed, (await Stage.TryAsync("verify")).Code);
+        File.Move(Stage.Place("away"), pack);
+        Stage.Write("data/new", "new");
+
+        await Stage.DayAsync();
+
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
     public async Task A_place_with_other_files_does_not_become_a_repository()
     {
         Stage.Write("data/file", "content");

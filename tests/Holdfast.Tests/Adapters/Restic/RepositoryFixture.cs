@@ -24,7 +24,8 @@ internal sealed class RepositoryFixture : IDisposable
     }
 
     // restic has the real clock, and takes older locks for stale.
-    public BackupFixture Stage { get; } = new("", DateTimeOffset.UtcNow);
+    // Commands on the real clock date later snapshots to its last second, which must not precede the first one.
+    public BackupFixture Stage { get; } = new("", DateTimeOffset.UtcNow.AddSeconds(-2));
 
     public string ResticDirectory { get; set; } = "";
 
