@@ -9,7 +9,8 @@ namespace Holdfast.Engine.Transferring;
 /// in them. Further operations there fail without being tried, and are reported by one finding.
 /// </summary>
 /// <param name="refused">See <see cref="TransferJob.RefusedDirectories"/>.</param>
-internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreException> refused)
+/// <param name="backup">The name of the destination if it is a backup, which nobody else changes.</param>
+internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreException> refused, string? backup)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<TreePath, Closed> _closed = [];
@@ -42,6 +43,9 @@ internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreExce
         // A directory whose name was refused is missing for that reason, and not because it has changed.
         if (isChanged && operation.Path.AndAbove().Select(refused.GetValueOrDefault).OfType<StoreException>().FirstOrDefault() is { } refusal) (failure, isChanged) = (refusal, false);
         else if (!isChanged && failure.Fault == StoreFault.Refused && operation.Kind == OperationKind.MakeDirectory) refused[operation.Path] = failure;
+        // Servers answer so for names that they hide. As a change, that would pass in every run.
+        if (failure.Fault == StoreFault.NotFound && failure.Store == backup && operation.Kind is OperationKind.MakeDirectory or OperationKind.Create)
+            (failure, isChanged) = (new StoreException(backup, operation.Path, StoreFault.Transient, "cannot be created: the store answers that it or its directory does not exist", failure), false);
         if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message);
         if (failure.Fault == StoreFault.Refused) return new Outcome(operation, OutcomeKind.Skipped, failure.Message) { Advice = failure.Advice };
         var isKnown = Knows(operation, failure);

@@ -18,7 +18,7 @@ public sealed class Transfer(TransferJob job)
     private const long MaxBuffered = 64 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private readonly FileTransfer? _files = job.Source is null ? null : new FileTransfer(job);
-    private readonly ClosedDirectories _closed = new(job.RefusedDirectories);
+    private readonly ClosedDirectories _closed = new(job.RefusedDirectories, job.KeepsVersions ? job.Destination.Facts.Name : null);
     private readonly FullStore _full = new();
     private readonly PendingDirectories _pending = new();
     // Others would wait for a file that comes over a network.

@@ -39,7 +39,7 @@ public sealed record VerifySummary
         var unrepaired = run.Tally.Failed - differences.GetValueOrDefault("repaired");
         if (unrepaired > differences.GetValueOrDefault("content")) differences["content"] = unrepaired;
         var ended = run.State is RunState.Succeeded or RunState.Partial;
-        var agree = ended && differences.Count == 0;
+        var agree = run.State == RunState.Succeeded && differences.Count == 0;
         var isSourceAhead = findings.Any(finding => finding is { Severity: Severity.Info, Code: "missing" or "differs" });
         return new VerifySummary
         {
@@ -49,6 +49,7 @@ public sealed record VerifySummary
             Differences = differences,
             Text = agree ? Agreement(source, destination, sourceHash, destinationHash, run) + (isSourceAhead ? $"; {source} has changed since" : "")
                 : differences.ContainsKey(VerifyPlanner.Unrecorded) ? $"{source} and {destination} were not compared"
+                : ended && differences.Count == 0 ? $"{source} and {destination} were not compared completely: {run.Message ?? "the run is partial"}"
                 : ended ? $"{source} and {destination} differ: {string.Join(", ", differences.Select(pair => $"{HumanFormat.Count(pair.Value)} {Words(pair.Key)}"))}"
                 : $"{source} and {destination} could not be compared: {run.Message ?? "the run did not end"}",
         };

@@ -14,6 +14,9 @@ internal sealed class RcloneDirectories(RcloneService service, RcloneFeatures fe
     private readonly ConcurrentDictionary<string, bool> _known = new(StringComparer.Ordinal);
     private volatile bool _isComplete;
 
+    /// <summary>Whether the remote has directories of its own, and not only names with slashes.</summary>
+    public bool AreReal => features.HasDirectories;
+
     /// <summary>Records that a directory exists.</summary>
     public void Add(string name) => _known[name] = true;
 

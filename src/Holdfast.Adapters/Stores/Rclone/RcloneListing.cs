@@ -26,7 +26,7 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
         await foreach (var entry in walk.WalkAsync(top, includesLostAndFound, cancellation)) yield return entry;
     }
 
-    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
+    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, bool isConfirmed, CancellationToken cancellation)
     {
         try
         {
@@ -35,7 +35,8 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
             // If a folder has lost its marker, it is another one, or the listing is wrong.
             if (directory.Path.IsRoot && (items is null || (isMarked && !items.Exists(item => item.Name == RclonePaths.Own))))
                 throw new StoreException(store, TreePath.Root, StoreFault.Unavailable, "the remote's folder is gone, or another one is in its place");
-            if (items is null) return (null, null);
+            // Buckets can list a prefix that has no objects.
+            if (items is null) return (isConfirmed && !directories.AreReal ? [] : null, null);
             directories.Add(name);
             return (Entries(directory.Path, items), null);
         }

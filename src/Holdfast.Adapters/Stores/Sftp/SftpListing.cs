@@ -27,7 +27,7 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
     }
 
     /// <summary>Returns the entries of a directory in canonical order, or the reason why it cannot be listed.</summary>
-    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
+    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, bool _, CancellationToken cancellation)
     {
         try
         {

@@ -11,6 +11,21 @@ public sealed class ClosedDirectoryTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
 
+    [Theory]
+    [InlineData(StoreCall.MakeDirectory, "hidden")]
+    [InlineData(StoreCall.Stage, "hidden/a")]
+    public async Task A_backup_fails_if_its_store_hides_a_new_name(StoreCall call, string name)
+    {
+        await _lab.BuildAsync(_lab.Source, "hidden/a = 1");
+        var faults = new Faults().Fail(call, fault: StoreFault.NotFound, forEver: true, path: TreePath.From(name));
+        var request = _lab.Request() with { Destination = new FaultyStore(_lab.Destination, faults), KeepsVersions = true };
+
+        var run = await _lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+
+        Assert.Equal(RunState.Partial, run.State);
+        Assert.Contains(await _lab.State.Findings.OpenAsync("mirror", 20, default), open => open.Finding.Severity == Severity.Error && open.Finding.Path == TreePath.From(name));
+    }
+
     [Fact]
     public async Task What_lies_in_a_directory_that_cannot_be_made_is_neither_read_nor_told_of_one_by_one()
     {
