@@ -492,6 +492,39 @@ public sealed class MergedRecoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_holder_that_was_away_when_the_condition_was_corrected_is_searched_when_it_returns()
+    {
+        var hub = await StartHubAsync(Disk, holder: "second", where: "id != 'late'");
+        var storage = await _scene.AddStorageAsync(hub);
+        var spot = await MergeAndPruneAsync(hub);
+        ClusterMachine.Run(
+            "sqlite3",
+            "-cmd",
+            ".timeout 9000",
+            spot.At("games", "a.db"),
+            "INSERT INTO games VALUES ('late')"
+        );
+        (await spot.RunAsync("cluster", "wait")).Ended(0);
+        await UntilMergedAsync(hub, Kept);
+        ClusterMachine.Run("sqlite3", "-cmd", ".timeout 9000", spot.At("games", "a.db"), "DELETE FROM games");
+        (await spot.RunAsync("cluster", "wait")).Ended(0);
+        await UntilMergedAsync(hub, Kept);
+        await storage.Daemon!.KillAsync();
+        await hub.UntilAsync(
+            row => row.Nodes.Any(node => node is { Name: "storage", State: "silent" }),
+            "a silent holder"
+        );
+
+        await hub.Daemon!.TerminateAsync();
+        hub.Configure(hub.Configuration.Replace("'late'", "''", StringComparison.Ordinal));
+        await hub.StartAsync();
+        await UntilMergedAsync(hub, Kept);
+        await storage.StartAsync();
+
+        await UntilMergedAsync(hub, Kept + 1);
+    }
+
+    [Fact]
     public async Task Its_bucket_has_kept_each_batch_that_was_waited_for()
     {
         const int batches = 5;
@@ -529,11 +562,19 @@ public sealed class MergedRecoveryTests : IDisposable
             "DELETE FROM games; INSERT INTO games VALUES ('last')"
         );
         await UntilInBucketAsync(spot, "a.db");
+        ClusterMachine.Run(
+            "sqlite3",
+            spot.At("old.db"),
+            "CREATE TABLE games (id TEXT PRIMARY KEY); INSERT INTO games VALUES ('old')"
+        );
+        File.SetLastWriteTimeUtc(spot.At("old.db"), DateTime.UtcNow.AddDays(-30));
+        File.Move(spot.At("old.db"), spot.At("games", "old.db"));
+        await UntilInBucketAsync(spot, "old.db");
         await spot.Daemon!.KillAsync();
 
         await RecoverAsync(hub);
 
-        await UntilMergedAsync(hub, Kept + 2);
+        await UntilMergedAsync(hub, Kept + 3);
     }
 
     [Fact]

@@ -98,7 +98,7 @@ internal sealed class OwnHolders(HoldfastConfig config, StoreOpener stores, Find
         {
             (var records, owner) = await find(store, cancellation);
             if (!isLast)
-                view = new FileStates(store, records.Versions, owner);
+                view = new FileStates(store, records, owner);
             else if (
                 (await records.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).MaxBy(one => one.Latest) is
                 { } last

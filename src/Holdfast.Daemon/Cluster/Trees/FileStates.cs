@@ -11,11 +11,10 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// All contents that a copy has of its files, the current one and the versions, each as <c>PATH/MTIME</c>. A version
 /// whose time a later content has too is <c>PATH/MTIME.HASH</c>. A listing has no directories, and its scope names the
 /// files. It has the contents of a file in the order in which the copy got them, which their times need not show.
-/// Versions and deleted files have a link count of 0, and the status time of a version is when the copy got it.
+/// Versions and deleted files have a link count of 0. The status time is when the copy got a content; 0 if unknown.
 /// A name that a rename has left free has the content that it had last.
 /// </summary>
-internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposable? records = null)
-    : ReadOnlyWrapper(copy)
+internal sealed class FileStates(IStore copy, IStateDb records, IAsyncDisposable? owner = null) : ReadOnlyWrapper(copy)
 {
     // Names of shares have no such sign.
     private const string Suffix = "~states";
@@ -41,16 +40,29 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var deleted = new HashSet<TreePath>();
-        foreach (var known in await versions.CopiesToAsync(Facts.Uuid, cancellation))
+        var (deleted, placed) = (new HashSet<TreePath>(), new Dictionary<(TreePath, long), long>());
+        foreach (var known in await records.Versions.CopiesToAsync(Facts.Uuid, cancellation))
         {
-            var rows = await versions.GoneAsync(known.Pair, long.MaxValue, 0, int.MaxValue, cancellation);
-            deleted.UnionWith(rows.Select(row => row.Path));
+            await foreach (var row in records.Baselines.ReadAsync(known.Pair, request.Scope, cancellation))
+            {
+                placed[(row.Path, row.Destination.Mtime)] = row.PlacedAt * NanosecondsPerSecond;
+                if (row.GoneAt > 0)
+                    deleted.Add(row.Path);
+            }
         }
         var last = await Inner
             .ListAsync(request, cancellation)
             .Where(entry => entry.IsFile)
-            .Select(entry => StateOf(entry.Path, entry with { Links = deleted.Contains(entry.Path) ? 0 : 1 }))
+            .Select(entry =>
+                StateOf(
+                    entry.Path,
+                    entry with
+                    {
+                        Links = deleted.Contains(entry.Path) ? 0 : 1,
+                        Ctime = entry.Ctime != 0 ? entry.Ctime : placed.GetValueOrDefault((entry.Path, entry.Mtime)),
+                    }
+                )
+            )
             .Concat(
                 ListRenamedAsync(request.Scope, cancellation)
                     .Select(one => StateOf(one.From, one.Content with { Links = 0 }))
@@ -116,8 +128,8 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
 
     public override async ValueTask DisposeAsync()
     {
-        if (records is not null)
-            await records.DisposeAsync();
+        if (owner is not null)
+            await owner.DisposeAsync();
         await base.DisposeAsync();
     }
 
@@ -151,7 +163,7 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
     )
     {
         var paths = scope.Items?.Select(item => item.Path).ToHashSet();
-        var renames = (await versions.RenamedAsync(Facts.Uuid, 0, cancellation)).ToLookup(one => one.From);
+        var renames = (await records.Versions.RenamedAsync(Facts.Uuid, 0, cancellation)).ToLookup(one => one.From);
         foreach (var last in renames.Where(same => paths?.Contains(same.Key) != false).Select(same => same.First()))
         {
             if (await Inner.StatAsync(last.From, cancellation) is null && await FollowAsync(last) is var (to, content))
@@ -174,8 +186,8 @@ internal sealed class FileStates(IStore copy, IVersions versions, IAsyncDisposab
     private IAsyncEnumerable<TrashedVersion> ListVersionsAsync(Scope scope, CancellationToken cancellation)
     {
         var paths = scope.Items?.Select(item => item.Path).ToHashSet();
-        return versions
-            .OfStoreAsync(Facts.Uuid, scope, cancellation)
+        return records
+            .Versions.OfStoreAsync(Facts.Uuid, scope, cancellation)
             .Where(one => one is { Was.IsFile: true, WasDamaged: false } && paths?.Contains(one.Path) != false);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
     {
         if (InheritedTree.Parse(tree) is { } inherited) return FindLastState(inherited) is { } open ? new StaticTree(open) : null;
         if (FileStates.Parse(tree) is { } whole)
-            return FindCopy(whole) is { } copy ? new StaticTree(async token => new FileStates(await inspector.OpenAsync(copy, token), state.Versions)) : null;
+            return FindCopy(whole) is { } copy ? new StaticTree(async token => new FileStates(await inspector.OpenAsync(copy, token), state)) : null;
         // Of a host that it no longer reads, this node may have the only copy.
         if (tree.Node == node && Shared.FirstOrDefault(shared => shared.Name == tree.Share) is { } own) return own;
         return FindCopy(tree) is { } held ? new HeldTree(held, copies, inspector, state.Baselines, time) : null;

@@ -128,6 +128,10 @@ internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList
     /// <summary>A modification time that files do not have if they changed after a moment.</summary>
     public static long Before(DateTimeOffset moment) =>
         (moment - Margin - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+
+    /// <summary>Whether a copy may have got a state after such a time. A file of any age can be brought to a node.</summary>
+    public static bool MayBeAfter(Entry state, long time) =>
+        state.Ctime == 0 || Math.Max(state.Mtime, state.Ctime) > time;
 }
 
 [JsonSourceGenerationOptions(

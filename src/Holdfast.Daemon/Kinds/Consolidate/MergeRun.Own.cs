@@ -45,7 +45,7 @@ internal sealed partial class MergeRun
                     ? _balance.FindUnread(same.Key) is null
                         ? []
                         : _balance.ChooseUnread(same.Key, same)
-                    : _balance.ChooseDeleted(same.Key, same.Where(state => Math.Max(state.Mtime, state.Ctime) > after));
+                    : _balance.ChooseDeleted(same.Key, same.Where(state => CopySearch.MayBeAfter(state, after)));
                 _balance.NoteOwn(same.Key);
                 wanted = wanted.Where(state => MergeRecord.MayBeMerged(_job, same.Key, state));
                 isDone &= await MergeStatesAsync(same.Key, states, wanted, cancellation);

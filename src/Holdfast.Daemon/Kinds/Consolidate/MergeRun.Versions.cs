@@ -94,7 +94,11 @@ internal sealed partial class MergeRun
         var (done, isReached) = (search.Done.ToHashSet(StringComparer.Ordinal), true);
         // The registry of a recovered machine may not know the copies on servers.
         foreach (var tree in trees)
+        {
             isReached &= await SearchTreeAsync(tree, search.After, done, cancellation);
+            // A holder that is away is searched when it returns.
+            isReached &= tree.Holders.All(holder => holder.IsOnline || done.Contains(NameOf(tree, holder)));
+        }
         if (!done.Contains(share) && await SearchUnknownAsync(share, trees, search.After, done, cancellation))
             done.Add(share);
         var isOver = isReached && done.Contains(share) && time.GetUtcNow() >= search.Ends;
@@ -191,8 +195,7 @@ internal sealed partial class MergeRun
         // Only a node that is still there brings its copy on this machine up to date.
         var isUpdated = time.GetUtcNow() - tree.Changed <= ClusterReader.Silence;
         foreach (
-            var same in all.Where(state => Math.Max(state.Mtime, state.Ctime) > after)
-                .GroupBy(state => state.Path.Parent)
+            var same in all.Where(state => CopySearch.MayBeAfter(state, after)).GroupBy(state => state.Path.Parent)
         )
         {
             var path = MergeRecord.PathIn(directory, same.Key);
