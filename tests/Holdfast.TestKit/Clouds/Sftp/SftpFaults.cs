@@ -64,11 +64,11 @@ internal sealed class SftpFaults(string kind, Random random, double share, TestT
             Strike(server, line, request);
         }
         else line.Say(line.Do(request));
-        if (line.IsSilent && request.Act == SftpAct.Read) _unanswered = line;
+        if (line.IsSilent) _unanswered = line;
     }
 
     /// <summary>
-    /// Lets time pass for a reader that waits on a silent line. It may have sent its requests in advance, before it
+    /// Lets time pass for a call that waits on a silent line. It may have sent its requests in advance, before it
     /// began to wait.
     /// </summary>
     public void PassTime(FakeSftp server)

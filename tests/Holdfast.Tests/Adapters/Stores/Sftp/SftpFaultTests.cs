@@ -56,7 +56,14 @@ public sealed class SftpFaultTests
             var (connections, (calls, tries)) = (bench.Server.Connections, store.Service.Calls.Count);
             faults.IsOn = true;
             // Only the server moves the clock, so a call that misses its timeout would wait for ever.
-            await trial.WorkAsync().WaitAsync(TimeSpan.FromMinutes(3), Cancellation);
+            var work = trial.WorkAsync();
+            // An upload may have been reading its source while the time passed.
+            await Eventually.PollAsync(() => Task.FromResult(work), _ =>
+            {
+                faults.PassTime(bench.Server);
+                return work.IsCompleted;
+            }, _ => $"the end of {run}");
+            await work;
             faults.IsOn = false;
             var (callsAfter, triesAfter) = store.Service.Calls.Count;
             Assert.True(triesAfter - callsAfter <= Budget + 0.2 * callsAfter, $"{run}: {triesAfter} tries for {callsAfter} calls");
