@@ -1,5 +1,4 @@
 using Holdfast.Adapters.Networking;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Rclone;

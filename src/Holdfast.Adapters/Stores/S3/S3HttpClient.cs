@@ -63,6 +63,11 @@ internal sealed class S3HttpClient : IDisposable
             _options.CountRequest?.Invoke(request.Count);
         }
         if (response.Headers.Date is { } date) Interlocked.Exchange(ref _serverTime, date.UtcTicks);
+        if (IsWebPage(request, response))
+        {
+            response.Dispose();
+            throw new IOException("a web page answered instead of the server, as the sign-in page of a network does");
+        }
         if (response.IsSuccessStatusCode)
         {
             if (keys is null) _isPublic = true;
@@ -126,6 +131,11 @@ internal sealed class S3HttpClient : IDisposable
     // It is not accepted at first, because proxies would compress other objects.
     private static bool IsUnpacked(S3Request request, HttpResponseMessage response) =>
         request.ReadsObject && response.IsSuccessStatusCode && response.Content.Headers.ContentLength is null;
+
+    // Some servers give this type to empty answers and to XML too.
+    private static bool IsWebPage(S3Request request, HttpResponseMessage response) =>
+        request.Method == HttpMethod.Put && request.Body is not null && response.IsSuccessStatusCode
+        && response.Content.Headers is { ContentType.MediaType: "text/html", ContentLength: not 0 } && S3Responses.ETag(response) is "";
 
     // HEAD and GET need the same permission, and the answer to HEAD has no text that tells why it was refused.
     private async Task<bool> AllowsGetAsync(S3Request head, S3Credentials? keys, CancellationToken cancellation)
