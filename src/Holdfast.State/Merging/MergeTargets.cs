@@ -18,6 +18,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
 
     // Bytes. Larger merged databases are checked less often, so that each costs the same on average.
     private const long CheckedPerSecond = 200_000;
+    private const long MinCheckSeconds = 60;
     private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _growth = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _opened = new(StringComparer.Ordinal);
@@ -289,11 +290,15 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
         // What this run has just built needs no check.
         var isBuilt = file != name;
         var size = new FileInfo($"{places.Directory}/{file}").Length;
-        var seconds = Math.Clamp(size / CheckedPerSecond, 60, interval.TotalSeconds);
+        var seconds = Math.Clamp(size / CheckedPerSecond, MinCheckSeconds, interval.TotalSeconds);
         var isDue =
             isPlan
             || (!isBuilt && (note is null || (now - note.Checked).TotalSeconds >= seconds || now < note.Checked));
-        if (isDue && FindDamage(MergePlaces.Uri(places.Directory, file, "ro"), places.FileSystem) is { } damage)
+        var isCheap = !isBuilt && note?.Stamp != stamp && size <= CheckedPerSecond * MinCheckSeconds;
+        if (
+            (isDue || isCheap)
+            && FindDamage(MergePlaces.Uri(places.Directory, file, "ro"), places.FileSystem) is { } damage
+        )
             throw new MergeException(damage);
         var (rows, removed) =
             note is { Stamp.Length: > 0, Rows: > AlwaysCounted } && !isDue

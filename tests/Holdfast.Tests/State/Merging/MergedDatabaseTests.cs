@@ -432,7 +432,7 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_page_of_a_small_merged_database_is_found_within_a_minute()
+    public void A_damaged_page_of_a_small_merged_database_is_found_by_the_next_run()
     {
         Source("a.db", TwoGames);
         _lab.Merge();
@@ -444,7 +444,6 @@ public sealed class MergedDatabaseTests : IDisposable
             file.Write(new byte[4096]);
         }
 
-        _lab.Time.Advance(TimeSpan.FromMinutes(1));
         _lab.Merge();
 
         Assert.StartsWith("is damaged", _lab.FailedTargets["all.db"], StringComparison.Ordinal);
