@@ -12,6 +12,7 @@ internal static class JobSchedule
     private static readonly TimeSpan CheckCopies = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(1);
     private static readonly RunPace ServerPace = new(TimeSpan.FromSeconds(30), Burst: 20);
+    private static readonly TimeSpan SlowestPace = TimeSpan.FromMinutes(2);
 
     public static IReadOnlyList<ScheduledJob> Of(HoldfastConfig config) => [.. config.Jobs.Select(job => Of(config, job))];
 
@@ -75,7 +76,8 @@ internal static class JobSchedule
         foreach (var store in job.To.Where(_ => job.CopiesFiles).Select(config.FindStore).OfType<StoreConfig>())
         {
             if (store.Repository is not null) paces[store.Name] = new RunPace(job.Every ?? DefaultWait, Burst: 1);
-            else if (store.IsRemote && job.Kind == JobKind.Backup && !(job.Every < ServerPace.Interval)) paces[store.Name] = ServerPace;
+            else if (store.IsRemote && job.Kind == JobKind.Backup && !(job.Every < ServerPace.Interval))
+                paces[store.Name] = ServerPace with { Interval = job.Every > SlowestPace ? SlowestPace : job.Every ?? ServerPace.Interval };
         }
         return paces;
     }
