@@ -50,7 +50,8 @@ internal static class StoreRecords
     public static async Task<IReadOnlyList<Finding>> ReadAsync(IStateDb state, TimeProvider time, IStore store, DateTimeOffset? at, CancellationToken cancellation)
     {
         try { return await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation); }
-        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        // A repository has no files without its records.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied && !store.Facts.IsRepository)
         {
             var (cause, remedy) = store.GetCapability<IRemoteStore>() is null
                 ? ("its records belong to another user", "repeat the command with sudo")

@@ -166,6 +166,8 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
                     )
                 );
             }
+            if (isComplete && run.State == RunState.Succeeded)
+                await Writer.ForgetFailureAsync(cancellation);
             if (_journal is not null)
                 await _journal.ClearAsync(cancellation);
         }

@@ -22,6 +22,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     private bool _takesOver;
     private bool _isSigned;
     private bool _changesAccess;
+    private bool _followsFailure;
     private WriterRecord? _lost;
 
     /// <summary>The run that the store takes for the last one, if it was not: it is a copy of the disk, or was restored from one.</summary>
@@ -110,8 +111,9 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         Continue(last, known);
         Unknown = last?.Lost ?? (known.Run ? null : last);
         _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
-        _changesAccess = last is { ChangesAccess: true }
-            && await state.Runs.FindAsync(last.Run, cancellation) is not { State: RunState.Succeeded or RunState.Partial };
+        var ended = last is null ? null : (await state.Runs.FindAsync(last.Run, cancellation))?.State;
+        _changesAccess = last is { ChangesAccess: true } && ended is not (RunState.Succeeded or RunState.Partial);
+        _followsFailure = last is { IsSaving: true } && ended is RunState.Partial or RunState.Failed or RunState.Cancelled;
         Outdated = known.IsOutdated ? last : null;
         FollowsOther = isThere && !known.Run;
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
@@ -202,6 +204,12 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         _lost = null;
         await SignAsync(isFinal: false, cancellation);
     }
+
+    /// <summary>
+    /// Stops naming a run that failed, now that everything is saved. If neither made a snapshot, a new machine would
+    /// take the last one for outdated.
+    /// </summary>
+    public ValueTask ForgetFailureAsync(CancellationToken cancellation) => _followsFailure ? SignAsync(isFinal: false, cancellation) : default;
 
     // A run that may yet have nothing to change signs again if it has. A new store has no snapshot that it outdates.
     private async ValueTask SignAsync(bool isFinal, CancellationToken cancellation)

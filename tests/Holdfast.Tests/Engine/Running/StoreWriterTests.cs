@@ -175,6 +175,30 @@ public sealed class StoreWriterTests : IAsyncLifetime
         Assert.False(await StoreWriter.IsOthersAsync(_one.State, _place, Cancellation));
     }
 
+    [Fact]
+    public async Task A_run_that_could_save_nothing_is_no_longer_named_once_nothing_is_left_to_save()
+    {
+        var disk = new MemoryDisk("place", _one.Time);
+        await SaveAsync(new MemoryStore("place", disk));
+        var place = new MemoryStore("place", disk);
+        var faults = new Faults().Fail(StoreCall.Stage, fault: StoreFault.Denied, forEver: true).Fail(StoreCall.Write, fault: StoreFault.Denied, forEver: true);
+        await _one.BuildAsync(_one.Source, "late = never saved");
+        Assert.Equal(RunState.Partial, (await SaveAsync(new FaultyStore(place, faults))).State);
+        Assert.True((await StoreWriter.ReadAsync(place, Cancellation)).Record!.IsSaving);
+
+        var run = await SaveAsync(place, new FilterSet([FilterRule.Parse("- late", "test")]));
+
+        Assert.Equal((RunState.Succeeded, 0), (run.State, run.Tally.Done));
+        Assert.False((await StoreWriter.ReadAsync(place, Cancellation)).Record!.IsSaving);
+
+        Task<RunRecord> SaveAsync(IStore to, FilterSet? filters = null)
+        {
+            _one.Time.Advance(TimeSpan.FromSeconds(10));
+            var request = _one.Request() with { Destination = to, Installation = First, HasCatalog = true, Filters = filters ?? FilterSet.Empty };
+            return _one.Engine.RunAsync(request with { Run = request.Run with { Destination = "place" } }, Cancellation);
+        }
+    }
+
     // What a copied state knows: its job has placed something there.
     private async Task CopyRunsAsync(EngineFixture from, EngineFixture to)
     {

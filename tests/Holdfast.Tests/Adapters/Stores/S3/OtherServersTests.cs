@@ -173,6 +173,35 @@ public sealed class OtherServersTests
         Assert.Equal(content, _bench.Server.Contents["lab/large"]);
     }
 
+    [Fact]
+    public async Task The_sign_in_page_of_a_network_is_not_taken_for_a_stored_object()
+    {
+        Answer(
+            (request, send) =>
+                request.RequestUri!.AbsolutePath.EndsWith("/pack", StringComparison.Ordinal)
+                    ? Task.FromResult(
+                        new HttpResponseMessage { Content = new StringContent("<p>Sign in", null, "text/html") }
+                    )
+                    : send()
+        );
+        await using var store = await _bench.OpenAsync();
+        var wanted = new Entry
+        {
+            Path = TreePath.From("pack"),
+            Kind = EntryKind.File,
+            Size = 3,
+        };
+
+        var error = await Assert.ThrowsAsync<StoreException>(async () =>
+            await store.WriteAsync(
+                new WriteRequest { Wanted = wanted, Content = new BytesReader(new byte[3]) },
+                Cancellation
+            )
+        );
+
+        Assert.Contains("web page", error.Message, StringComparison.Ordinal);
+    }
+
     private void Answer(Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> answer) =>
         _bench.Between = server => new Front(server, answer);
 
