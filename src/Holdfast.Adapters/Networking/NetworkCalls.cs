@@ -26,6 +26,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
 {
     // Concurrency hides latency up to this rate, which is below what providers allow for one prefix.
     private const int CallsPerSecond = 2000;
+    private static readonly TimeSpan QuickFailure = TimeSpan.FromSeconds(10);
     private readonly Lock _gate = new();
     private TimeSpan? _shortest;
     private readonly RetryBudget _budget = new(rules);
@@ -102,7 +103,8 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 continue;
             }
             _breaker.Failed(isRepeatedTimeout: tries > 1 && error is TimeoutException);
-            if (tries++ >= rules.MaxAttempts || (rules.NeedsAnswerToRetry && _shortest is null) || !_budget.TrySpend()) throw error;
+            var isHopeless = rules.NeedsAnswerToRetry && _shortest is null && (number > 1 || time.GetElapsedTime(began) > QuickFailure);
+            if (tries++ >= rules.MaxAttempts || isHopeless || !_budget.TrySpend()) throw error;
             note?.Invoke($"{store}: {what} {path}: {error.Message}; retrying");
             if (failure.RetryAfter is { } asked) _throttle.Pause(asked < rules.LongestRetryAfter ? asked : throw error);
             else await Task.Delay(_backoff.After(tries - 1, random), time, cancellation);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Restic;
@@ -14,6 +15,8 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
 {
     private const int PackSize = 24 << 20;
     private const int SmallestPack = 4 << 20;
+    private const int SmallestSplit = 512 << 10;
+    private const int PacksBeforeGrowth = 64;
     private const int MaxUploads = 2;
 
     // An upload that breaks begins again, so on a slow connection packs are smaller.
@@ -26,6 +29,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     private readonly ConcurrentStack<byte[]> _buffers = new();
     private readonly CancellationTokenSource _stop = new();
     private ExceptionDispatchInfo? _failure;
+    private int _sinceSplit;
 
     // Two uploads would only share a slow connection, and each would need it to last twice as long.
     private volatile bool _isSlow = repository.Files.IsRemote;
@@ -107,8 +111,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
             if (!_unindexed.Add(blob.Blob))
                 return null;
             var pack = _open[kind] ??= new OpenPack(_buffers.TryPop(out var unused) ? unused : []);
-            pack.Blobs.Add(blob with { Offset = (uint)pack.Length });
-            pack.Append(stored);
+            pack.Add(blob, stored);
             if (pack.Length >= _packSize || pack.Blobs.Count >= PackFormat.MaxBlobs)
                 Seal(kind);
             return null;
@@ -126,21 +129,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     {
         try
         {
-            pack.Append(PackFormat.WriteHeader(repository.Key, pack.Blobs));
-            var began = repository.Time.GetTimestamp();
-            var id = await repository.Files.WriteAsync(
-                RepositoryFiles.Data,
-                pack.Bytes.AsMemory(0, pack.Length),
-                _stop.Token,
-                isBulk
-            );
-            if (repository.Files.IsRemote && pack.Length >= SmallestPack)
-            {
-                var took = repository.Time.GetElapsedTime(began);
-                _packSize = SizeAfter(pack.Length, took);
-                _isSlow = took * SmallestPack / pack.Length > 2 * UploadTime;
-            }
-            repository.Index.Add(null, [new Pack(id, pack.Blobs)]);
+            await WriteAsync(pack, isBulk);
             _buffers.Push(pack.Bytes);
             lock (_gate)
                 _unindexed.ExceptWith(pack.Blobs.Select(one => one.Blob));
@@ -152,6 +141,37 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         }
     }
 
+    // A pack that outlasts each connection is sent in halves.
+    private async Task WriteAsync(OpenPack pack, bool isBulk)
+    {
+        pack.Append(PackFormat.WriteHeader(repository.Key, pack.Blobs));
+        var began = repository.Time.GetTimestamp();
+        try
+        {
+            var content = pack.Bytes.AsMemory(0, pack.Length);
+            var id = await repository.Files.WriteAsync(RepositoryFiles.Data, content, _stop.Token, isBulk);
+            repository.Index.Add(null, [new Pack(id, pack.Blobs)]);
+        }
+        catch (StoreException e)
+            when (e.Fault == StoreFault.Transient && pack is { Blobs.Count: > 1, Length: > SmallestSplit })
+        {
+            (_packSize, _isSlow, _sinceSplit) = (pack.Length / 2, true, 0);
+            foreach (var half in pack.Blobs.Chunk((pack.Blobs.Count + 1) / 2))
+                await WriteAsync(pack.With(half), isBulk);
+            return;
+        }
+        if (repository.Files.IsRemote)
+            Adapt(pack.Length, repository.Time.GetElapsedTime(began));
+    }
+
+    private void Adapt(int length, TimeSpan took)
+    {
+        if (length >= SmallestPack && _packSize >= SmallestPack)
+            (_packSize, _isSlow) = (SizeAfter(length, took), took * SmallestPack / length > 2 * UploadTime);
+        else if (_packSize < SmallestPack && Interlocked.Increment(ref _sinceSplit) % PacksBeforeGrowth == 0)
+            _packSize *= 2;
+    }
+
     private sealed class OpenPack(byte[] bytes)
     {
         private const int Small = 1 << 20;
@@ -161,6 +181,21 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         public int Length { get; private set; }
 
         public List<PackedBlob> Blobs { get; } = [];
+
+        public void Add(PackedBlob blob, ReadOnlySpan<byte> stored)
+        {
+            Blobs.Add(blob with { Offset = (uint)Length });
+            Append(stored);
+        }
+
+        /// <summary>Another pack with some of its blobs.</summary>
+        public OpenPack With(IEnumerable<PackedBlob> some)
+        {
+            var pack = new OpenPack([]);
+            foreach (var blob in some)
+                pack.Add(blob, bytes.AsSpan((int)blob.Offset, blob.Length));
+            return pack;
+        }
 
         public void Append(ReadOnlySpan<byte> more)
         {

@@ -35,6 +35,13 @@ public sealed class NetworkCallsTests
     }
 
     [Fact]
+    public async Task A_server_that_has_never_answered_gets_one_more_try_where_people_wait()
+    {
+        await Assert.ThrowsAsync<IOException>(() => Call(Calls(Hasty with { NeedsAnswerToRetry = true }), _ => new IOException("reset")));
+        Assert.Equal(2, _tries);
+    }
+
+    [Fact]
     public async Task Tries_that_get_further_count_against_no_limit()
     {
         var calls = Calls(Hasty with { MaxAttempts = 2, Budget = 1 });
