@@ -22,8 +22,8 @@ internal static class StoreErrors
     public static StoreException EndsEarly(string store, TreePath path, long read, long size) =>
         new(store, path, StoreFault.Transient, FormattableString.Invariant($"the connection ended after {read} of {size} bytes"));
 
-    /// <summary>An entry that was just written or moved does not exist.</summary>
-    public static PreconditionFailedException Disappeared(string store, TreePath path) => new(store, path, "disappeared after it was written");
+    /// <summary>An entry that was just written or moved is not found. The change may have been made all the same.</summary>
+    public static StoreException Disappeared(string store, TreePath path) => new(store, path, StoreFault.Transient, "disappeared after it was written");
 
     /// <summary>A directory to delete is not empty.</summary>
     public static PreconditionFailedException NotEmpty(string store, TreePath path) => new(store, path, "the directory is not empty");

@@ -175,6 +175,9 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
     /// <summary>Whether there was nothing to do any more, because the file was deleted from the source since it was listed.</summary>
     public bool HasVanished { get; init; }
 
+    /// <summary>Whether a store reported the change. It may have carried out some steps of the operation by then.</summary>
+    public bool IsFromStore { get; init; }
+
     /// <summary>Whether it was done as far as it could be, and the next run shall look at the name again whatever it sees.</summary>
     public bool IsDue { get; init; }
 

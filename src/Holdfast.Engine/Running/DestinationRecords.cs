@@ -52,6 +52,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
     public void See(IEnumerable<Outcome> outcomes) =>
         _isInDoubt |= outcomes.Any(outcome =>
             MayHaveDisplaced(outcome)
+            && (outcome.Kind == OutcomeKind.Failed || outcome.IsFromStore)
             && (
                 outcome.MayPass || (!outcome.IsLacking && request.Destination.GetCapability<IRemoteStore>() is not null)
             )
@@ -313,13 +314,14 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
         }
     }
 
+    // A rename that met a change may have found another file under its new name.
     private static bool MayHaveDisplaced(Outcome outcome) =>
-        outcome
-            is {
-                Kind: OutcomeKind.Failed,
-                Operation:
-                { Kind: OperationKind.Replace or OperationKind.Remove or OperationKind.Move, Destination: not null }
-            };
+        outcome.Operation.Destination is not null
+        && (outcome.Kind, outcome.Operation.Kind)
+            is
+                (OutcomeKind.Failed or OutcomeKind.Changed, OperationKind.Replace or OperationKind.Remove)
+                or
+                (OutcomeKind.Failed, OperationKind.Move);
 
     private long Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
 

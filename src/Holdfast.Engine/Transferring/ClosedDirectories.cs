@@ -46,7 +46,7 @@ internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreExce
         // Servers answer so for names that they hide. As a change, that would pass in every run.
         if (failure.Fault == StoreFault.NotFound && failure.Store == backup && operation.Kind is OperationKind.MakeDirectory or OperationKind.Create)
             (failure, isChanged) = (new StoreException(backup, operation.Path, StoreFault.Transient, "cannot be created: the store answers that it or its directory does not exist", failure), false);
-        if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message);
+        if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message) { IsFromStore = true };
         if (failure.Fault == StoreFault.Refused) return new Outcome(operation, OutcomeKind.Skipped, failure.Message) { Advice = failure.Advice };
         var isKnown = Knows(operation, failure);
         return new Outcome(operation, OutcomeKind.Failed, failure.Message) { MayPass = failure.Fault == StoreFault.Transient, Advice = failure.Advice, IsToldAbove = isKnown };

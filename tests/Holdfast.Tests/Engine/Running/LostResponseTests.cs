@@ -1,6 +1,7 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Stores;
+using Holdfast.Tests.Engine.Transferring;
 
 namespace Holdfast.Tests.Engine.Running;
 
@@ -8,16 +9,18 @@ public sealed class LostResponseTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task A_file_that_was_replaced_without_a_response_becomes_a_version_in_the_next_run()
+    [Theory]
+    [InlineData(StoreFault.Transient)]
+    [InlineData(StoreFault.NotFound)]
+    public async Task A_file_that_was_replaced_without_a_response_becomes_a_version_in_the_next_run(StoreFault fault)
     {
         await using var lab = new EngineFixture();
         await lab.BuildAsync(lab.Source, "doc = first");
         await lab.RunAsync();
         await lab.Source.DeleteAsync((await lab.Source.StatAsync(TreePath.From("doc"), Cancellation))!, Cancellation);
         await lab.BuildAsync(lab.Source, "doc = the second");
-        var destination = new FaultyStore(lab.Destination);
-        destination.Faults.Fail(StoreCall.Publish, fault: StoreFault.Transient, afterTheFact: true);
+        var destination = new FaultyStore(new FarStore(lab.Destination, meet: 1));
+        destination.Faults.Fail(StoreCall.Publish, fault: fault, afterTheFact: true);
         var failed = await lab.Engine.RunAsync(lab.Request() with { Destination = destination }, Cancellation);
 
         var next = await lab.RunAsync();
