@@ -32,22 +32,8 @@ internal sealed class AbsentCopies(
     {
         if (await OpenRegistryAsync(cancellation) is not var (identity, registry))
             return [];
-        // The first run of a daemon can begin before it takes part in the cluster.
-        var began = time.GetTimestamp();
-        await PeriodicTask.PollAsync(
-            Look,
-            time,
-            () => Task.FromResult(!parts.IsDaemon || parts.Network is not null || time.GetElapsedTime(began) > Start),
-            cancellation
-        );
         var isRecovered = RecoveredMachine.IsMarked(stateDirectory);
-        if (parts.IsDaemon && isRecovered)
-            await PeriodicTask.PollAsync(
-                Look,
-                time,
-                () => Task.FromResult(time.GetElapsedTime(_created) > Gathering),
-                cancellation
-            );
+        await GatherAsync(isRecovered, cancellation);
         var trees = (await registry.TreesAsync(time.GetUtcNow(), cancellation))
             .Where(one => (SharePart.ShareOf(one.Tree.Share) ?? one.Tree.Share) == name && !one.IsForgotten)
             // Other nodes have their own files in an ordinary share.
@@ -81,6 +67,58 @@ internal sealed class AbsentCopies(
                 .SelectMany(tree => Own?.FindUnserved(tree, identity.Name, here) ?? []),
         ];
     }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<CopyHolder>> FindOtherHoldersAsync(
+        string? share,
+        Func<string, bool, bool> isWanted,
+        CancellationToken cancellation
+    )
+    {
+        if (await OpenRegistryAsync(cancellation) is not var (identity, registry))
+            return [];
+        var state = await registry.ReadAsync(cancellation);
+        var nodes = state.Nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        var trees = (await registry.TreesAsync(time.GetUtcNow(), cancellation))
+            .Where(one =>
+                !one.IsForgotten && nodes.GetValueOrDefault(one.Tree.Node) is null or { Role: NodeRole.Coordinator }
+            )
+            .Where(one => isWanted(SharePart.ShareOf(one.Tree.Share) ?? one.Tree.Share, one.Tree.Node == identity.Id))
+            .ToList();
+        if (trees.Count > 0)
+            await GatherAsync(isRecovered: false, cancellation);
+        return
+        [
+            .. from tree in trees
+            from id in tree.Holders.Select(copy => copy.Node).Distinct()
+            where nodes.ContainsKey(id)
+            select HolderOf(nodes[id], tree.Tree),
+            .. share is null ? [] : await FindOnServersAsync(share),
+        ];
+
+        // The registry does not know the copies that a lost coordinator has made there.
+        async Task<IEnumerable<CopyHolder>> FindOnServersAsync(string name)
+        {
+            try
+            {
+                return from copy in await ListServersAsync(name, cancellation)
+                    let tree = new TreeId(identity.Id, copy.Directory.Split('/')[^1])
+                    where isWanted(tree.Share, copy.Directory == CopyRuns.DirectoryOf(identity.Name, tree))
+                    from server in copy.Servers
+                    select server;
+            }
+            catch (StoreException e)
+            {
+                return [new CopyHolder(e.Store, _ => throw e) { IsKnown = state.Registry.Epoch > 1 }];
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<long?> FindEpochAsync(CancellationToken cancellation) =>
+        await OpenRegistryAsync(cancellation) is var (_, registry)
+            ? (await registry.ReadAsync(cancellation)).Registry.Epoch
+            : null;
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<AbsentCopy>> FindAsync(
@@ -167,6 +205,21 @@ internal sealed class AbsentCopies(
     /// <inheritdoc/>
     public async Task<IReadOnlyList<AbsentCopy>> ListServersAsync(string share, CancellationToken cancellation) =>
         Own is null ? [] : await Own.ListServersAsync(share, cancellation);
+
+    // The first run of a daemon can begin before it takes part in the cluster.
+    private async Task GatherAsync(bool isRecovered, CancellationToken cancellation)
+    {
+        var began = time.GetTimestamp();
+        await PeriodicTask.PollAsync(
+            Look,
+            time,
+            () => Task.FromResult(!parts.IsDaemon || (HasBegun() && HasGathered())),
+            cancellation
+        );
+
+        bool HasBegun() => parts.Network is not null || time.GetElapsedTime(began) > Start;
+        bool HasGathered() => !isRecovered || time.GetElapsedTime(_created) > Gathering;
+    }
 
     // Without the daemon, nothing watches the share.
     private DateTimeOffset FindLastChange(string share, DateTimeOffset now) =>

@@ -65,4 +65,19 @@ internal interface IAbsentCopies
     /// <summary>Finds the nodes that may have copies of the trees with some name.</summary>
     /// <exception cref="RegistryException">The registry does not answer.</exception>
     Task<IReadOnlyList<CopyHolder>> FindHoldersAsync(string name, CancellationToken cancellation);
+
+    /// <summary>Finds the nodes with copies of some trees of this coordinator and of others.</summary>
+    /// <param name="share">The share whose copies on the servers of this machine count too; null for none.</param>
+    /// <param name="isWanted">Gets the name of a tree, and whether it is of this machine.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
+    Task<IReadOnlyList<CopyHolder>> FindOtherHoldersAsync(
+        string? share,
+        Func<string, bool, bool> isWanted,
+        CancellationToken cancellation
+    );
+
+    /// <summary>The epoch in which this machine is the coordinator; null if it is none, or on standby.</summary>
+    /// <exception cref="RegistryException">The registry does not answer.</exception>
+    Task<long?> FindEpochAsync(CancellationToken cancellation);
 }

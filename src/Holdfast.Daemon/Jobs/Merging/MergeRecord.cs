@@ -134,6 +134,11 @@ internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList
         state.Ctime == 0 || Math.Max(state.Mtime, state.Ctime) > time;
 }
 
+/// <summary>The last time at which a job knew that no other coordinator had merged in its place.</summary>
+/// <param name="Epoch">The epoch of the cluster then; 0 if it has only run on standby.</param>
+/// <param name="Ran">That time.</param>
+internal sealed record MergeTerm(long Epoch, DateTimeOffset Ran);
+
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true,
@@ -187,6 +192,9 @@ internal sealed record MergeRecord(
 
     /// <summary>Null except after a recovery.</summary>
     public CopySearch? Search { get; init; }
+
+    /// <summary>When this machine last merged as the coordinator; null if an earlier version has written the record.</summary>
+    public MergeTerm? Term { get; init; }
 
     /// <summary>Up to when the copies of this machine's own databases were searched for games that it has deleted.</summary>
     public DateTimeOffset? OwnSearched { get; init; }

@@ -20,6 +20,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     private readonly SemaphoreSlim _comparing = new(1, 1);
     private readonly ConcurrentDictionary<string, DateTimeOffset> _began = new(StringComparer.Ordinal);
 
+    private readonly TermCheck _terms = new(config, time);
     private readonly Dictionary<string, RollbackCheck?> _rollbacks = config.Jobs.ToDictionary(job => job.Name, job => RollbackCheck.Begin(config, job, time), StringComparer.Ordinal);
 
     /// <summary>Finds the data of other nodes of which no local store has a copy; null outside of a cluster.</summary>
@@ -40,6 +41,8 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var search = isRecovered ? BeginSearch(run.Job, recovery?.Newest) : last?.Search;
         if (recovery is not null && !isRecovered && await WasRolledBackAsync(run.Job, recovery, cancellation))
             search = BeginSearch(run.Job, _rollbacks[run.Job.Name]!.LastRan);
+        var (term, missed) = recovery is null ? (last?.Term, null) : await _terms.CheckAsync(Cluster!, run.Job, last, recovery, cancellation);
+        if (missed is not null) search = BeginSearch(run.Job, missed);
         while (true)
         {
             // A database that was fetched stays, even if this run gets no further.
@@ -52,6 +55,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
                 Notices = recovery?.Notices ?? [],
                 Protected = [.. recovery?.Protected ?? []],
                 Search = search,
+                Term = term,
                 LastBegan = _began.GetValueOrDefault(run.Job.Name),
             };
             try

@@ -1,6 +1,5 @@
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Kinds.Consolidate;
@@ -25,13 +24,12 @@ internal sealed class HeldStates : IAsyncDisposable
     /// <summary>The files at any depth that a copy has not seen deleted, each with the name of such a holder.</summary>
     public IReadOnlyDictionary<TreePath, string> Present => _present;
 
-    /// <exception cref="RegistryException">The registry does not answer.</exception>
-    public static async Task<HeldStates> ListAsync(IAbsentCopies cluster, string tree, CancellationToken cancellation)
+    public static async Task<HeldStates> ListAsync(IEnumerable<CopyHolder> holders, CancellationToken cancellation)
     {
         var held = new HeldStates();
         try
         {
-            foreach (var holder in await cluster.FindHoldersAsync(tree, cancellation))
+            foreach (var holder in holders)
                 await held.AddAsync(holder, cancellation);
             return held;
         }

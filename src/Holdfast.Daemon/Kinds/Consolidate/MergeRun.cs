@@ -60,6 +60,8 @@ internal sealed partial class MergeRun(
     /// <summary>The search that follows a recovery; null if there is none.</summary>
     public CopySearch? Search { get; set; }
 
+    public MergeTerm? Term { get; init; }
+
     public static string MakeDirectory(HoldfastConfig config, string name)
     {
         const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -541,6 +543,7 @@ internal sealed partial class MergeRun(
         var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged) with
         {
             Search = Search,
+            Term = Term,
             OwnSearched = _ownSearched,
         };
         record.Write(config, _job);

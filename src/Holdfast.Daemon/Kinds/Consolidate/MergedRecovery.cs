@@ -36,9 +36,13 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     private static readonly FilterSet TopFiles = new([FilterRule.Parse("- */", "merged databases")]);
     private readonly HashSet<string> _lost = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, CopyHolder> _recreated = new(StringComparer.Ordinal);
+    private bool _isPromoted;
 
     /// <summary>The modification time of the newest copy that was found; null for none.</summary>
     public long? Newest { get; private set; }
+
+    /// <summary>Whether the job has no merged database, and no copy of one.</summary>
+    public bool BeginsAnew { get; private set; }
 
     /// <summary>The digest of the question that a person has approved; null for none.</summary>
     public required string? Approved { get; init; }
@@ -60,10 +64,11 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     {
         var into = MergeRecord.RuleOf(job).Into;
         var hasNone = !await HasAnyAsync(into, cancellation);
-        var obstacle = await RunAsync(_ => true, hasNone, cancellation);
-        return obstacle is null && IsRecovered && hasNone && Newest is null && Approved is null
+        var obstacle = await RunAsync(_ => true, hasNone, cancellation, isFirst: true);
+        BeginsAnew = obstacle is null && hasNone && Newest is null;
+        return BeginsAnew && (IsRecovered || _isPromoted) && Approved is null
             ? new MergeObstacle(
-                "no copy of the merged databases was found after the recovery. Each run looks again, so start the nodes that "
+                $"no copy of the merged databases was found after the {(IsRecovered ? "recovery" : "promotion")}. Each run looks again, so start the nodes that "
                     + $"had one, or put them into {to.Facts.Location}. An approval merges the sources again, without the application's edits",
                 DigestOf([])
             )
@@ -88,7 +93,10 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     /// <exception cref="RegistryException">The registry does not answer.</exception>
     public async Task<bool> KeepLostAsync(RollbackCheck check, CancellationToken cancellation)
     {
-        await using var held = await HeldStates.ListAsync(cluster, tree, cancellation);
+        await using var held = await HeldStates.ListAsync(
+            await cluster.FindHoldersAsync(tree, cancellation),
+            cancellation
+        );
         var lost = held.OfFiles(check.IsLost).ToList();
         foreach (var same in lost)
         {
@@ -99,6 +107,42 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
         }
         check.End(isOpen: lost.Count == 0 && held.Away is not null);
         return lost.Count > 0;
+    }
+
+    /// <summary>
+    /// Puts the merged databases that another coordinator or job has kept beside those of this job. Each may have edits
+    /// that the other lacks, so only a person can choose.
+    /// </summary>
+    /// <param name="holders">The holders of their trees.</param>
+    /// <param name="after">Earlier states are known here.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>Whether there are any.</returns>
+    public async Task<bool> KeepOthersAsync(IEnumerable<CopyHolder> holders, long after, CancellationToken cancellation)
+    {
+        await using var held = await HeldStates.ListAsync(holders, cancellation);
+        var (into, hasAny) = (MergeRecord.RuleOf(job).Into, false);
+        foreach (var same in held.OfFiles((name, modified) => into.Matches(name) && modified > after))
+        {
+            var merged = same.ToAsyncEnumerable()
+                .Where(async (one, token) => !await IsUnmergedAsync(one.Store, one.State, token));
+            if (!await merged.AnyAsync(cancellation))
+                continue;
+            var remedy = await FetchBesideAsync(same.Key, merged, cancellation);
+            var notice =
+                $"was also merged by another coordinator or job, and lacks the edits that were made there; {remedy}";
+            Notices.Add(new() { Merged = same.Key.ToString(), Notice = notice });
+            hasAny = true;
+        }
+        if (!hasAny && held.Away is var (holder, cause))
+            Notices.Add(
+                new()
+                {
+                    Merged = tree,
+                    Notice =
+                        $"may lack edits that were made on another coordinator; {holder} has a copy of those, and cannot be read: {cause}",
+                }
+            );
+        return hasAny;
     }
 
     /// <returns>What a person has to know about the fetched file.</returns>
@@ -130,12 +174,30 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     private async Task<MergeObstacle?> RunAsync(
         Func<string, bool> isWanted,
         bool mayWait,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool isFirst = false
     )
     {
         try
         {
-            await using var held = await HeldStates.ListAsync(cluster, tree, cancellation);
+            var holders = await cluster.FindHoldersAsync(tree, cancellation);
+            // The registry of a promoted coordinator has the trees of its predecessor, but not yet their copies.
+            _isPromoted =
+                isFirst
+                && !IsRecovered
+                && holders.DistinctBy(holder => holder.Tree).Count() > 1
+                && await cluster.FindEpochAsync(cancellation) > 1;
+            if (_isPromoted)
+                holders =
+                [
+                    .. holders,
+                    .. await cluster.FindOtherHoldersAsync(
+                        HostTree.ShareOf(tree),
+                        (name, isOwn) => name == tree && !isOwn,
+                        cancellation
+                    ),
+                ];
+            await using var held = await HeldStates.ListAsync(holders, cancellation);
             var unreached =
                 mayWait && held.Away is var (holder, cause)
                     ? $"{holder} may have copies of the merged databases, and cannot be read: {cause}"
