@@ -126,6 +126,18 @@ internal sealed partial class DaemonFacade
                     $"{store.Facts.Location} is a repository in restic's format; nothing was changed. Add it to {sources.File} "
                         + "as a store with 'format: restic' and its 'password', and give the name of that store as the destination"
                 );
+            // A new key cannot take them over, and the job would stay in the configuration.
+            if (
+                change.Sheet is not null
+                && request.KeyFiles.Count == 0
+                && await store
+                    .ListAsync(ListRequest.Everything, cancellation)
+                    .AnyAsync(entry => entry.IsFile, cancellation)
+            )
+                throw new CommandException(
+                    ExitCode.StoreUnavailable,
+                    $"{store.Facts.Location} has files that are not encrypted; nothing was changed. To continue them, pass --no-encrypt; to encrypt, choose an empty place"
+                );
             await StoreRecords.ReadSteadyAsync(services.State, context.Time, store, cancellation);
             return request with
             {
