@@ -31,7 +31,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
     private TimeSpan? _shortest;
     private readonly RetryBudget _budget = new(rules);
     private readonly CircuitBreaker _breaker = new(rules, time);
-    private readonly Throttle _throttle = new(time);
+    private readonly Throttle _throttle = new(rules, time);
     private readonly Backoff _backoff = new(rules.FirstDelay, rules.LongestDelay) { Jitter = (0.5, 1) };
     private long _calls;
     private long _tries;
@@ -76,6 +76,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 lock (_gate) _shortest = _shortest < took ? _shortest : took;
                 _breaker.Succeeded();
                 _budget.Earn();
+                _throttle.Passed();
                 return result;
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested) { throw; }
@@ -91,7 +92,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 _breaker.Succeeded();
                 if (time.GetElapsedTime(began) > rules.ThrottlePatience || failure.RetryAfter > rules.LongestRetryAfter) throw error;
                 note?.Invoke($"{store}: {what} {path}: the server limits the request rate; waiting");
-                _throttle.Pause(failure.RetryAfter ?? _backoff.After(Math.Min(number, 10), random));
+                _throttle.Refused(failure.RetryAfter, refusals => _backoff.After(refusals, random));
                 continue;
             }
             if (progress?.Invoke() > before)

@@ -132,10 +132,13 @@ internal sealed class S3HttpClient : IDisposable
     private static bool IsUnpacked(S3Request request, HttpResponseMessage response) =>
         request.ReadsObject && response.IsSuccessStatusCode && response.Content.Headers.ContentLength is null;
 
-    // Some servers give this type to empty answers and to XML too.
+    // Objects can have this type, and some servers give it to empty answers and to XML.
     private static bool IsWebPage(S3Request request, HttpResponseMessage response) =>
-        request.Method == HttpMethod.Put && request.Body is not null && response.IsSuccessStatusCode
-        && response.Content.Headers is { ContentType.MediaType: "text/html", ContentLength: not 0 } && S3Responses.ETag(response) is "";
+        response.IsSuccessStatusCode && response.Content.Headers is { ContentType.MediaType: "text/html", ContentLength: not 0 }
+        && S3Responses.Header(response, "x-amz-request-id") is null
+        && (request.Method == HttpMethod.Head || request.ReadsObject
+            ? request.Key.Length > 0 && S3Responses.ETag(response) is ""
+            : request.Method == HttpMethod.Delete || (request.Method == HttpMethod.Put && request.Body is not null));
 
     // HEAD and GET need the same permission, and the answer to HEAD has no text that tells why it was refused.
     private async Task<bool> AllowsGetAsync(S3Request head, S3Credentials? keys, CancellationToken cancellation)

@@ -100,6 +100,37 @@ public sealed class NetworkCallsTests
     }
 
     [Fact]
+    public async Task Many_calls_at_once_get_close_to_the_rate_that_a_server_allows()
+    {
+        var time = new TestTime();
+        var (began, accepted) = (time.GetUtcNow(), new List<DateTimeOffset>());
+        var calls = new NetworkCalls("store", NetworkRules.Default, _ => new Failure(FailureKind.Throttled), time, new Random(1), null);
+
+        var all = Task.WhenAll(Enumerable.Range(0, 32).Select(async _ =>
+        {
+            for (var i = 0; i < 10; i++) await calls.CallAsync("read", TreePath.Root, 0, (_, _) => Task.FromResult(Accept()), Cancellation);
+        }));
+        for (; !all.IsCompleted; await Task.Yield())
+        {
+            if (time.NextDue is { } due && due > time.GetUtcNow() && due < time.GetUtcNow().AddSeconds(40)) time.Advance(due - time.GetUtcNow());
+        }
+
+        await all;
+        Assert.InRange((time.GetUtcNow() - began).TotalSeconds, 31, 64);
+
+        // Ten calls a second.
+        bool Accept()
+        {
+            lock (accepted)
+            {
+                if (accepted is [.., var tenth, _, _, _, _, _, _, _, _, _] && time.GetUtcNow() < tenth.AddSeconds(1)) throw new IOException("slow down");
+                accepted.Add(time.GetUtcNow());
+                return true;
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_server_that_asks_for_hours_is_out_of_order()
     {
         await Assert.ThrowsAsync<Throttled>(() => Call(Calls(Hasty), _ => new Throttled(7200)));

@@ -19,9 +19,15 @@ public sealed class LostResponseTests
         await lab.RunAsync();
         await lab.Source.DeleteAsync((await lab.Source.StatAsync(TreePath.From("doc"), Cancellation))!, Cancellation);
         await lab.BuildAsync(lab.Source, "doc = the second");
-        var destination = new FaultyStore(new FarStore(lab.Destination, meet: 1));
+        var destination = new FaultyStore(lab.Destination);
         destination.Faults.Fail(StoreCall.Publish, fault: fault, afterTheFact: true);
-        var failed = await lab.Engine.RunAsync(lab.Request() with { Destination = destination }, Cancellation);
+        var failed = await lab.Engine.RunAsync(
+            lab.Request() with
+            {
+                Destination = new FarStore(destination, meet: 1),
+            },
+            Cancellation
+        );
 
         var next = await lab.RunAsync();
 
