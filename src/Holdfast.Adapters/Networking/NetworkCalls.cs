@@ -104,11 +104,12 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 continue;
             }
             _breaker.Failed(isRepeatedTimeout: tries > 1 && error is TimeoutException);
-            var isHopeless = rules.NeedsAnswerToRetry && _shortest is null && (number > 1 || time.GetElapsedTime(began) > QuickFailure);
+            var isUnanswered = rules.NeedsAnswerToRetry && _shortest is null;
+            var isHopeless = isUnanswered && (number > 1 || time.GetElapsedTime(began) > QuickFailure);
             if (tries++ >= rules.MaxAttempts || isHopeless || !_budget.TrySpend()) throw error;
             note?.Invoke($"{store}: {what} {path}: {error.Message}; retrying");
             if (failure.RetryAfter is { } asked) _throttle.Pause(asked < rules.LongestRetryAfter ? asked : throw error);
-            else await Task.Delay(_backoff.After(tries - 1, random), time, cancellation);
+            else if (!isUnanswered) await Task.Delay(_backoff.After(tries - 1, random), time, cancellation);
         }
     }
 

@@ -9,7 +9,7 @@ internal sealed record NetworkRules
     /// <summary>Tries of one call, the first included, before a passing error is given to the caller.</summary>
     public int MaxAttempts { get; init; } = 6;
 
-    /// <summary>Whether calls are tried again only after one has succeeded; before that once, if they failed quickly.</summary>
+    /// <summary>Whether calls are tried again only after one has succeeded; before that once and at once, if they failed quickly.</summary>
     public bool NeedsAnswerToRetry { get; init; }
 
     /// <summary>Longest wait before the second try; doubled before each further one. The real wait is chance between half of it and all of it.</summary>
