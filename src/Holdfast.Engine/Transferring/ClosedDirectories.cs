@@ -12,6 +12,7 @@ namespace Holdfast.Engine.Transferring;
 /// <param name="backup">The name of the destination if it is a backup, which nobody else changes.</param>
 internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreException> refused, string? backup)
 {
+    private const long LargeFile = 1 << 20;
     private readonly Lock _gate = new();
     private readonly Dictionary<TreePath, Closed> _closed = [];
 
@@ -49,7 +50,9 @@ internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreExce
         if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message) { IsFromStore = true };
         if (failure.Fault == StoreFault.Refused) return new Outcome(operation, OutcomeKind.Skipped, failure.Message) { Advice = failure.Advice };
         var isKnown = Knows(operation, failure);
-        return new Outcome(operation, OutcomeKind.Failed, failure.Message) { MayPass = failure.Fault == StoreFault.Transient, Advice = failure.Advice, IsToldAbove = isKnown };
+        var isCutOff = failure is { Fault: StoreFault.Transient, InnerException: not null } && failure.Store == backup && operation.Bytes > LargeFile;
+        var advice = failure.Advice ?? (isCutOff ? "the next run tries again; if connections always break before such a file is through, use a store with 'format: restic', which sends it in pieces" : null);
+        return new Outcome(operation, OutcomeKind.Failed, failure.Message) { MayPass = failure.Fault == StoreFault.Transient, Advice = advice, IsToldAbove = isKnown };
     }
 
     /// <summary>Notes a directory for which there was no room.</summary>

@@ -110,7 +110,11 @@ internal sealed class SftpService(string store, SftpPool pool, NetworkCalls call
     {
         SftpStatusException { Code: StatusCode.NoSuchFile } e => StoreErrors.NotFound(store, path, e),
         SftpStatusException { Code: StatusCode.PermissionDenied } e => new StoreException(store, path, StoreFault.Denied, "permission denied by the server", e),
-        SftpStatusException e => new StoreException(store, path, StoreFault.Other, $"the server reported an error ({e.Message})", e),
+        // OpenSSH has no other status for a name that is too long.
+        SftpStatusException e => new StoreException(store, path, StoreFault.Other, $"the server reported an error ({e.Message})", e)
+        {
+            Advice = e.Code == StatusCode.BadMessage ? "the name may be too long for the server, and encryption makes it longer: shorten it, or use a store with 'format: restic'" : null,
+        },
         SftpConnectionException { IsRefusal: true } e => new StoreException(store, path, StoreFault.Refused, e.Message, e),
         SftpConnectionException { IsDenial: true } e => new StoreException(store, path, StoreFault.Denied, e.Message, e),
         SftpConnectionException { IsFinal: true } e => new StoreException(store, path, StoreFault.Unavailable, e.Message, e) { IsPermanent = true },

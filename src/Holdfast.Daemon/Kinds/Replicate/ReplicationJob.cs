@@ -141,10 +141,11 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
 
     private static Finding DescribeVanished(ClusterTreeRow tree)
     {
-        var (copied, behind) = (tree.CopiedUntil!.Value, tree.Vanished!.Value - tree.CopiedUntil.Value);
+        var copied = tree.CopiedUntil!.Value;
         string[] missing = [.. tree.Files.Where(file => file.Copies == 0).Select(file => file.Path)];
         var text = string.Create(CultureInfo.InvariantCulture, $"the machine with {tree.Share} of {tree.Node} has vanished; its copies have all changes until {copied.ToUniversalTime():yyyy-MM-dd HH:mm:ss} UTC")
-            + (missing.Length > 0 ? $", and may lack those of its last {HumanFormat.Time(behind)} in {SetRules.Examples(missing)}" : "");
+            // It may have gone on writing after its last report, for a time that nobody knows.
+            + (missing.Length > 0 ? $", and may lack later ones in {SetRules.Examples(missing)}" : "");
         return new Finding("machine-vanished", Severity.Info, PathOf(tree), text, null);
     }
 
