@@ -9,7 +9,7 @@ namespace Holdfast.Engine.Transferring;
 /// in them. Further operations there fail without being tried, and are reported by one finding.
 /// </summary>
 /// <param name="refused">See <see cref="TransferJob.RefusedDirectories"/>.</param>
-/// <param name="backup">The name of the destination if it is a backup, which nobody else changes.</param>
+/// <param name="backup">The name of the destination if it is a backup; otherwise null.</param>
 internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreException> refused, string? backup)
 {
     private const long LargeFile = 1 << 20;
@@ -44,7 +44,7 @@ internal sealed class ClosedDirectories(ConcurrentDictionary<TreePath, StoreExce
         // A directory whose name was refused is missing for that reason, and not because it has changed.
         if (isChanged && operation.Path.AndAbove().Select(refused.GetValueOrDefault).OfType<StoreException>().FirstOrDefault() is { } refusal) (failure, isChanged) = (refusal, false);
         else if (!isChanged && failure.Fault == StoreFault.Refused && operation.Kind == OperationKind.MakeDirectory) refused[operation.Path] = failure;
-        // Servers answer so for names that they hide. As a change, that would pass in every run.
+        // Servers answer "not found" for names that they hide. If that counted as a change, each run would skip them.
         if (failure.Fault == StoreFault.NotFound && failure.Store == backup && operation.Kind is OperationKind.MakeDirectory or OperationKind.Create)
             (failure, isChanged) = (new StoreException(backup, operation.Path, StoreFault.Transient, "cannot be created: the store answers that it or its directory does not exist", failure), false);
         if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message) { IsFromStore = true };

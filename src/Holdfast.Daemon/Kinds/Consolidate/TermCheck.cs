@@ -6,8 +6,8 @@ using Holdfast.Engine.Cluster;
 namespace Holdfast.Daemon.Kinds.Consolidate;
 
 /// <summary>
-/// Finds out whether another coordinator, or a job that is gone, has merged in the place of a job: when that begins
-/// anew, and when this machine was promoted since its last run.
+/// Checks whether another coordinator, or a removed job, has merged the same share. The check runs when a job has no
+/// merged databases yet, and after this machine was promoted.
 /// </summary>
 internal sealed class TermCheck(HoldfastConfig config, TimeProvider time)
 {

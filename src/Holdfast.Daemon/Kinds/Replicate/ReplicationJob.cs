@@ -144,7 +144,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         var copied = tree.CopiedUntil!.Value;
         string[] missing = [.. tree.Files.Where(file => file.Copies == 0).Select(file => file.Path)];
         var text = string.Create(CultureInfo.InvariantCulture, $"the machine with {tree.Share} of {tree.Node} has vanished; its copies have all changes until {copied.ToUniversalTime():yyyy-MM-dd HH:mm:ss} UTC")
-            // It may have gone on writing after its last report, for a time that nobody knows.
+            // The length of the gap is unknown: it may have written more after its last report.
             + (missing.Length > 0 ? $", and may lack later ones in {SetRules.Examples(missing)}" : "");
         return new Finding("machine-vanished", Severity.Info, PathOf(tree), text, null);
     }
