@@ -467,8 +467,10 @@ public sealed class MergedRecoveryTests : IDisposable
         Assert.Equal(0, waiting.ExitCode);
     }
 
-    [Fact]
-    public async Task Files_that_were_lost_with_a_merged_database_are_named()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Files_that_were_lost_with_a_merged_database_are_named(bool hasCopySeenIt)
     {
         await using var server = await HandlerServer.StartAsync(_bucket);
         var hub = await StartHubAsync(BucketAt(server), holder: "own");
@@ -476,11 +478,18 @@ public sealed class MergedRecoveryTests : IDisposable
         Directory.CreateDirectory(hub.At("canon", ".app"));
         hub.Write("canon/.app/cursor", "17");
         (await hub.RunAsync("cluster", "wait")).Ended(0);
+        if (hasCopySeenIt)
+            (await hub.RunAsync("pause", "merge")).Ended(0);
         await hub.Daemon!.TerminateAsync();
         Directory.Delete(hub.At("canon"), recursive: true);
         Directory.CreateDirectory(hub.At("canon"));
         (await hub.RunAsync("stores", "forget", "canon")).Ended(0);
         await hub.StartAsync();
+        if (hasCopySeenIt)
+        {
+            (await hub.RunAsync("cluster", "wait", hub.At("canon"))).Ended(0);
+            (await hub.RunAsync("resume", "merge")).Ended(0);
+        }
 
         (await hub.RunAsync("run", "merge")).Ended(0);
 

@@ -16,13 +16,10 @@ internal sealed class HeldStates : IAsyncDisposable
 {
     private readonly List<IStore> _opened = [];
     private readonly List<HeldState> _states = [];
-    private readonly Dictionary<TreePath, string> _present = [];
+    private readonly List<(string Holder, TreePath Path, bool IsDeleted)> _files = [];
 
     /// <summary>A holder with a copy that cannot be read; null for none.</summary>
     public (string Holder, string Cause)? Away { get; private set; }
-
-    /// <summary>The files at any depth that a copy has not seen deleted, each with the name of such a holder.</summary>
-    public IReadOnlyDictionary<TreePath, string> Present => _present;
 
     public static async Task<HeldStates> ListAsync(IEnumerable<CopyHolder> holders, CancellationToken cancellation)
     {
@@ -47,6 +44,18 @@ internal sealed class HeldStates : IAsyncDisposable
             .OrderByDescending(one => one.Order)
             .GroupBy(one => one.State.Path.Parent);
 
+    /// <summary>
+    /// The files at any depth that may have been lost together with some others, each with the name of a holder. A copy
+    /// that has seen one of those deleted cannot tell its other deletions from that one.
+    /// </summary>
+    public IEnumerable<(TreePath Path, string Holder)> FilesBeside(Func<string, bool> isLost) =>
+        from file in _files
+        group file by file.Holder into copy
+        let hasSeenLoss = copy.Any(one => one.IsDeleted && isLost(one.Path.ToString()))
+        from file in copy
+        where hasSeenLoss || !file.IsDeleted
+        select (file.Path, file.Holder);
+
     public async ValueTask DisposeAsync()
     {
         foreach (var store in _opened)
@@ -61,8 +70,8 @@ internal sealed class HeldStates : IAsyncDisposable
                 return;
             _opened.Add(store);
             var states = await store.ListAsync(ListRequest.Everything, cancellation).ToListAsync(cancellation);
-            foreach (var state in states.Where(state => state is { IsFile: true, Links: > 0 }))
-                _present.TryAdd(state.Path.Parent, holder.Name);
+            foreach (var same in states.Where(state => state.IsFile).GroupBy(state => state.Path.Parent))
+                _files.Add((holder.Name, same.Key, same.All(state => state.Links == 0)));
             foreach (var same in states.Where(state => state.Path.Depth == 2).GroupBy(state => state.Path.Parent))
             {
                 var order = long.MinValue;

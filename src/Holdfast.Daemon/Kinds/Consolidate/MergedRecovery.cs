@@ -226,7 +226,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
             }
             // A recovered machine fetches the rest by itself.
             if (!IsRecovered && Newest is not null)
-                await NameMissingAsync(held, cancellation);
+                await NameMissingAsync(held, isWanted, cancellation);
             return AskAboutRecreated();
         }
         catch (RegistryException e)
@@ -236,12 +236,14 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
     }
 
     // Other files may have been lost with the merged databases, or deleted on purpose.
-    private async Task NameMissingAsync(HeldStates held, CancellationToken cancellation)
+    private async Task NameMissingAsync(HeldStates held, Func<string, bool> isWanted, CancellationToken cancellation)
     {
-        var missing = await held
-            .Present.Keys.Where(path => !MergeRecord.RuleOf(job).Into.Matches(path.ToString()))
+        var into = MergeRecord.RuleOf(job).Into;
+        var missing = await held.FilesBeside(name => into.Matches(name) && isWanted(name))
+            .DistinctBy(file => file.Path)
+            .Where(file => !into.Matches(file.Path.ToString()))
             .ToAsyncEnumerable()
-            .Where(async (path, token) => await to.StatAsync(path, token) is null)
+            .Where(async (file, token) => await to.StatAsync(file.Path, token) is null)
             .ToListAsync(cancellation);
         if (missing is [var first, ..] && HostTree.IsMerged(tree))
             Notices.Add(
@@ -249,7 +251,7 @@ internal sealed class MergedRecovery(IAbsentCopies cluster, StoreOpener stores, 
                 {
                     Merged = to.Facts.Name,
                     Notice =
-                        $"lacks other files too, which can be restored from the copy on {held.Present[first]}: {SetRules.Examples([.. missing.Select(path => path.ToString())])}",
+                        $"lacks other files too, which can be restored from the copy on {first.Holder}: {SetRules.Examples([.. missing.Select(file => file.Path.ToString())])}",
                 }
             );
     }
