@@ -293,7 +293,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
     {
         if (_closed.Refuse(directory.Operation) is { } refused) return refused;
         try { return directory.Outcome(await directory.Staged.PublishAsync(CancellationToken.None)); }
-        catch (StoreException e) when (e.Fault is not StoreFault.Unavailable) { return Failed(directory.Operation, e); }
+        catch (StoreException e) when (e.Fault is not StoreFault.Unavailable) { return await FailedAsync(directory.Operation, e); }
     }
 
     private async ValueTask<Outcome> PublishAsync(StagedOperation staged)
@@ -305,13 +305,15 @@ internal sealed class BatchCommitter : IAsyncDisposable
             var written = await write.PublishAsync(CancellationToken.None);
             return staged.Outcome(written.Entry, written.Hash ?? write.Hash, written.TrashPath);
         }
-        catch (StoreException e) when (e.Fault is not StoreFault.Unavailable) { return Failed(staged.Operation, e); }
+        catch (StoreException e) when (e.Fault is not StoreFault.Unavailable) { return await FailedAsync(staged.Operation, e); }
     }
 
     // Some stores find out late that they are full: what was complete is recorded before the run ends.
-    private Outcome Failed(Operation operation, StoreException cause)
+    private async ValueTask<Outcome> FailedAsync(Operation operation, StoreException cause)
     {
         if (cause.Fault == StoreFault.Full) Interlocked.CompareExchange(ref _full, cause, null);
-        return _closed.OutcomeOf(operation, cause);
+        var outcome = _closed.OutcomeOf(operation, cause);
+        // A replacement may have been carried out in part, which is looked up later.
+        return operation.Destination is null ? await VanishedFile.MarkAsync(_job, outcome, CancellationToken.None) : outcome;
     }
 }

@@ -174,8 +174,7 @@ public sealed class Transfer(TransferJob job)
     private async ValueTask AddAsync(Outcome outcome, BatchCommitter committer, CancellationToken cancellation)
     {
         outcome = await ContentCheck.ExplainAsync(job, outcome, cancellation);
-        var hasVanished = outcome.Kind == OutcomeKind.Changed && await VanishedFile.IsAsync(job, outcome.Operation, cancellation);
-        await committer.AddAsync(hasVanished ? outcome with { HasVanished = true } : outcome);
+        await committer.AddAsync(await VanishedFile.MarkAsync(job, outcome, cancellation));
     }
 
     // A name on another file system than the file gets a copy. So does a file of a backup whose copy has a hard link outside of the store.

@@ -6,16 +6,12 @@ namespace Holdfast.Engine.Transferring;
 /// <summary>Recognizes entries that were deleted after they were listed, such as temporary files. Nothing is left to do for them.</summary>
 internal static class VanishedFile
 {
-    /// <summary>Whether an operation found something changed because its entry was deleted meanwhile.</summary>
+    /// <summary>Marks the outcome of an operation that found something changed because its entry was deleted meanwhile.</summary>
     /// <param name="job">The transfer.</param>
-    /// <param name="operation">The operation.</param>
+    /// <param name="outcome">The outcome.</param>
     /// <param name="cancellation">Gives up.</param>
-    public static async ValueTask<bool> IsAsync(TransferJob job, Operation operation, CancellationToken cancellation)
-    {
-        // What the source does not have is only about the destination: a mode that is corrected, or a file that is removed.
-        if (operation.Source is null) return operation.Destination is { } there && await IsGoneAsync(job.Destination, there.Path, cancellation);
-        return job.Source is not null && await IsGoneAsync(job.Source, operation.Path, cancellation);
-    }
+    public static async ValueTask<Outcome> MarkAsync(TransferJob job, Outcome outcome, CancellationToken cancellation) =>
+        outcome.Kind == OutcomeKind.Changed && await IsAsync(job, outcome.Operation, cancellation) ? outcome with { HasVanished = true } : outcome;
 
     /// <summary>Whether an error of the source means that a file no longer exists there.</summary>
     /// <param name="source">The source; null for jobs on one store.</param>
@@ -24,6 +20,13 @@ internal static class VanishedFile
     /// <param name="cancellation">Gives up.</param>
     public static async ValueTask<bool> IsAsync(IStore? source, TreePath path, StoreException failure, CancellationToken cancellation) =>
         source is not null && failure.Fault == StoreFault.NotFound && failure.Store == source.Facts.Name && await IsGoneAsync(source, path, cancellation);
+
+    private static async ValueTask<bool> IsAsync(TransferJob job, Operation operation, CancellationToken cancellation)
+    {
+        // What the source does not have is only about the destination: a mode that is corrected, or a file that is removed.
+        if (operation.Source is null) return operation.Destination is { } there && await IsGoneAsync(job.Destination, there.Path, cancellation);
+        return job.Source is not null && await IsGoneAsync(job.Source, operation.Path, cancellation);
+    }
 
     private static async ValueTask<bool> IsGoneAsync(IStore store, TreePath path, CancellationToken cancellation)
     {

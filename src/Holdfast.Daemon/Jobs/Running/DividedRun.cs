@@ -196,7 +196,11 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
                 var store = await services.Stores.OpenAsync(order.Destination, order.Job, writable: true, cancellation)
             )
             {
-                if (store.Facts.Division is { } known && known.Job == division.Job)
+                if (
+                    store.Facts.Division is { } known
+                    && known.Job == division.Job
+                    && !await IsHeldAsync(store, cancellation)
+                )
                     return known;
                 if (
                     store.GetCapability<IDividedStore>() is not { } divided
@@ -212,8 +216,9 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
                     (await StoresBefore.ReadAsync(services.State.Stores, cancellation)).Check(store.Facts) is null;
                 await using var held = await StoreLocking.TryLockAsync(store, cancellation);
                 // Locking a new store reads the marker that another node has written since it was opened.
-                if (store.Facts.Division is { } late && late.Job == division.Job)
-                    return late;
+                var isDivided = store.Facts.Division?.Job == division.Job;
+                if (isDivided && held is not null)
+                    return store.Facts.Division!;
                 if (held is not null && store.Facts.Division is null && !await IsUsedAsync(store, cancellation))
                 {
                     await divided.DivideAsync(division, cancellation);
@@ -233,7 +238,7 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
                     );
                     return now.Facts.Division ?? division;
                 }
-                if (held is not null || store.Facts.Division is not null)
+                if (held is not null || (store.Facts.Division is not null && !isDivided))
                     throw new JobException(WriterGuard.CheckDivision(store.Facts, division)!.Message);
             }
             if (Clock.GetElapsedTime(began) > MaxWait)
@@ -246,6 +251,10 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
             await Task.Delay(PollInterval, services.Time, cancellation);
         }
     }
+
+    // Parts of a directory share its lock, which the node that has just divided it may still have for itself.
+    private static async ValueTask<bool> IsHeldAsync(IStore store, CancellationToken cancellation) =>
+        store.Facts.Kind == "local" && await store.GetCapability<IInterruptedStore>()!.IsLockedAsync(cancellation);
 
     // Whatever else wrote there has records that do not fit the parts.
     private static async ValueTask<bool> IsUsedAsync(IStore store, CancellationToken cancellation) =>

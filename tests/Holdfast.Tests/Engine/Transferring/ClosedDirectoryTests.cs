@@ -26,6 +26,24 @@ public sealed class ClosedDirectoryTests : IAsyncDisposable
         Assert.Contains(await _lab.State.Findings.OpenAsync("mirror", 20, default), open => open.Finding.Severity == Severity.Error && open.Finding.Path == TreePath.From(name));
     }
 
+    [Theory]
+    [InlineData(false, RunState.Partial)]
+    [InlineData(true, RunState.Succeeded)]
+    public async Task A_file_whose_directory_goes_before_it_has_its_name_is_missed_unless_the_source_has_lost_it_too(bool isDeleted, RunState expected)
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "d/a = 1");
+        var reading = new Faults();
+        if (isDeleted) reading.WhileReading(TreePath.From("d/a"), () => Directory.Move(Path.Combine(lab.Source.Facts.Location, "d"), Path.Combine(lab.Root, "away")));
+        var writing = new Faults().Fail(StoreCall.Publish, fault: StoreFault.NotFound, forEver: true, path: TreePath.From("d/a"));
+        var request = lab.Request() with { Source = new FaultyStore(lab.Source, reading), Destination = new FaultyStore(lab.Destination, writing) };
+
+        var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+
+        Assert.NotEqual(0, writing.Count(StoreCall.Publish));
+        Assert.Equal(expected, run.State);
+    }
+
     [Fact]
     public async Task What_lies_in_a_directory_that_cannot_be_made_is_neither_read_nor_told_of_one_by_one()
     {
