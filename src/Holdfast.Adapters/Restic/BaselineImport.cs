@@ -150,7 +150,8 @@ internal sealed class BaselineImport
     private BaselineEntry RowOfTop(SnapshotTop top, string location)
     {
         var row = RowOf(TreePath.Root, top.Node)!;
-        if (_snapshot.Own is not null)
+        // The path of a job's snapshot need not be a directory.
+        if (_snapshot.Own is not null || (row.Extra?.Names is not null && !_snapshot.HasDeletedFiles))
             return row;
         // The top of deleted files is that of a job's snapshot, with the names for the numbers in access control lists.
         foreach (var (account, name) in (_snapshot.HasDeletedFiles ? row.Extra?.Names?.Names : null) ?? [])

@@ -82,7 +82,7 @@ internal sealed class RepositoryHistory(
         return FindWriter();
     }
 
-    public async ValueTask<(string Host, long Files)?> FindPredecessorAsync(
+    public async ValueTask<(string? Host, long Files)?> FindPredecessorAsync(
         IStateDb state,
         string job,
         CancellationToken cancellation
@@ -91,9 +91,7 @@ internal sealed class RepositoryHistory(
         if (!Exists)
             return null;
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
-        return ReaderOf(state).PredecessorsOf(job).MaxBy(series => series.Last.Time)?.Last is { } last
-            ? (last.Host, last.CountFiles())
-            : null;
+        return await ReaderOf(state).FindPredecessorAsync(job, cancellation);
     }
 
     public async ValueTask<IReadOnlyList<string>> ListOtherHostsAsync(IStateDb state, CancellationToken cancellation)

@@ -77,8 +77,32 @@ internal sealed class SeriesReader(
     public List<string> ListOtherHosts() =>
         [.. _all.Except(ListWanted(isRun: false)).Select(series => series.Last.Host).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The series that jobs of some name have on other machines.</summary>
-    public IEnumerable<SnapshotSeries> PredecessorsOf(string job) =>
+    /// <summary>See <see cref="IRepository.FindPredecessorAsync"/>.</summary>
+    public async Task<(string? Host, long Files)?> FindPredecessorAsync(string job, CancellationToken cancellation)
+    {
+        if (PredecessorsOf(job).FirstOrDefault()?.Last is { } last)
+            return (last.Host, last.CountFiles());
+        var sources = options.Jobs.FirstOrDefault(one => one.Name == job)?.Directories ?? [];
+        var within = _all.FindAll(series =>
+            series.Last is { Own: null, HasDeletedFiles: false }
+            && series.Last.Paths.All(path =>
+                sources.Any(source => $"{path}/".StartsWith($"{source.TrimEnd('/')}/", StringComparison.Ordinal))
+            )
+        );
+        var (known, most) = (await ListKnownAsync(null, cancellation), 0L);
+        foreach (var series in within.Exists(IsOfThisHost) ? within.FindAll(IsOfThisHost) : within)
+        {
+            // Only recent versions of restic count the files of a snapshot.
+            var recorded = known.TryGetValue(series.Id, out var pair)
+                ? await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation)
+                : [];
+            most = Math.Max(most, recorded is [var only] ? only.Files : series.Last.CountFiles());
+        }
+        return most > 0 ? (null, most) : null;
+    }
+
+    // The series that jobs of some name have on other machines, the newest first.
+    private IEnumerable<SnapshotSeries> PredecessorsOf(string job) =>
         _all.Where(series => series.Last.Own?.Header.Job == job && !IsOfThisHost(series));
 
     private bool IsOfThisHost(SnapshotSeries series) => series.Last.Host == options.HostName;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Model;
 
@@ -25,13 +24,19 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
             var series = new SnapshotSeries(files.Key, [], []);
             foreach (var same in files.GroupBy(one => one.Own!.Number).OrderBy(same => same.Key))
             {
-                var first = same.OrderBy(one => one.Time).ThenBy(RunOf, StringComparer.Ordinal).First();
-                var revisions = same.Where(one => RunOf(one) == RunOf(first))
+                // Earlier versions of Holdfast gave the numbers of rewritten snapshots to new ones.
+                var first = same.Where(one =>
+                        !(one.Own!.IsRewritten && one.Time < series.Snapshots.LastOrDefault()?.Time)
+                    )
+                    .OrderBy(one => (one.Own!.IsRewritten, one.Time))
+                    .ThenBy(RunOf, StringComparer.Ordinal)
+                    .FirstOrDefault();
+                var revisions = same.Where(one => first is not null && RunOf(one) == RunOf(first))
                     .OrderBy(one => one.Own!.Revision)
                     .ToList();
-                series.Snapshots.Add(revisions[^1]);
+                series.Snapshots.AddRange(revisions.TakeLast(1));
                 series.Replaced.AddRange(revisions.SkipLast(1));
-                // Two machines have continued the series at the same time.
+                // Two machines have continued the series at the same time, or a rewritten snapshot is beside its original.
                 foreign.AddRange(same.Except(revisions).Select(one => one with { Own = null }));
             }
             found.Add(series);
@@ -49,12 +54,7 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
     }
 
     /// <summary>The id of the run that made a snapshot. For other programs it ends with the id that restic shows.</summary>
-    public static string RunOf(SnapshotFile file) =>
-        file.Own?.Header.Run
-        ?? string.Create(
-            CultureInfo.InvariantCulture,
-            $"{file.Time.UtcDateTime:yyyyMMdd-HHmmss}-{file.Id.Abbreviated}"
-        );
+    public static string RunOf(SnapshotFile file) => file.Own?.Header.Run ?? SnapshotFile.RunOf(file.Time, file.Id);
 
     /// <summary>Returns a function that finds the file of a recorded snapshot, or null.</summary>
     public Func<Snapshot, SnapshotFile?> Finder()

@@ -57,13 +57,33 @@ internal sealed record SnapshotTop(TreePath Path, Node Node)
         for (var depth = 0; all.Count > 0 && all.TrueForAll(names => names.Length >= depth); depth++)
         {
             var above = all[0][..depth];
-            if (await all.ToAsyncEnumerable().AllAsync(HasAsync, cancellation))
+            if (
+                await all.ToAsyncEnumerable().AllAsync(HasAsync, cancellation)
+                && await HasOnlyAsync(reader, all.ConvertAll(names => names.ElementAtOrDefault(depth)), cancellation)
+            )
                 return "/" + string.Join('/', above);
 
             async ValueTask<bool> HasAsync(string[] names, CancellationToken token) =>
                 names.AsSpan().StartsWith(above) && await MayHaveAsync(reader, names[above.Length..], token);
         }
         return "";
+    }
+
+    // The working directory can have an entry with its own name. Null stands for that directory itself.
+    private async Task<bool> HasOnlyAsync(BlobReader reader, List<string?> names, CancellationToken cancellation)
+    {
+        try
+        {
+            return names.Contains(null)
+                || (await reader.ReadTreeAsync(Node.Subtree!.Value, cancellation)).TrueForAll(node =>
+                    names.Contains(Encoding.UTF8.GetString(node.Name))
+                );
+        }
+        // The import of its entries reports that.
+        catch (DamageException)
+        {
+            return true;
+        }
     }
 
     private async Task<bool> MayHaveAsync(BlobReader reader, string[] names, CancellationToken cancellation)

@@ -25,9 +25,9 @@ public interface IRepository
     /// <summary>Who last wrote a snapshot under the name of this machine; null if none says so.</summary>
     ValueTask<WriterRecord?> FindWriterAsync(CancellationToken cancellation);
 
-    /// <summary>The other machine that last wrote a snapshot of a job with some name.</summary>
-    /// <returns>Its name and the files of its last snapshot; null for none.</returns>
-    ValueTask<(string Host, long Files)?> FindPredecessorAsync(
+    /// <summary>What saved the sources of a job before its first run: a job of that name on another machine, or restic.</summary>
+    /// <returns>The machine of that job, and the files of the last snapshot; null for none.</returns>
+    ValueTask<(string? Host, long Files)?> FindPredecessorAsync(
         IStateDb state,
         string job,
         CancellationToken cancellation

@@ -65,7 +65,7 @@ public sealed record PlanFacts
     public FirstRunFacts? FirstRun { get; init; }
 
     /// <summary>For the first run to a repository, the machine that had a job of this name there, and its files.</summary>
-    public (string Host, long Files)? Predecessor { get; init; }
+    public (string? Host, long Files)? Predecessor { get; init; }
 
     /// <summary>Bytes of all files of this job in the destination; only known when <see cref="RemovedBytes"/> are more than <see cref="PlanGuard.FewBytes"/>.</summary>
     public long DestinationBytes { get; init; }
@@ -267,8 +267,8 @@ public static class PlanGuard
     private static Refusal? CheckPredecessor(PlanFacts plan)
     {
         if (plan.Predecessor is not var (host, files) || files - plan.SourceFiles <= Math.Max(plan.SourceFiles, FewFiles)) return null;
-        var message = $"this is the first run of this machine, and the source has {HumanFormat.Of(plan.SourceFiles, "file")} where {host} had {HumanFormat.Count(files)}; nothing was changed. "
-            + $"If it replaces that machine, add 'snapshot-host: {host}' to the store, and restore the source";
+        var message = $"this is the first run of this machine, and the source has {HumanFormat.Of(plan.SourceFiles, "file")} where {host ?? "the last snapshot of restic"} had {HumanFormat.Count(files)}; nothing was changed. "
+            + (host is null ? "If files are missing, restore them first" : $"If it replaces that machine, add 'snapshot-host: {host}' to the store, and restore the source");
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

@@ -20,7 +20,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     // So many changes of permissions are stored together; each time costs a flush.
     private const int MaxUnstored = 4000;
     private readonly PlanSum _streamed = new();
-    private (string Host, long Files)? _predecessor;
+    private (string? Host, long Files)? _predecessor;
     private readonly StoredPlan _stored = new(state, request, pair);
     private readonly ChangeInspector _inspector = new(request, request.CommonFidelity, time);
     private readonly List<TreePath> _marked = [];
@@ -33,7 +33,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     public bool Streams { get; private set; }
 
     /// <summary>What the planner reported.</summary>
-    public IReadOnlyList<Finding> Findings => _predecessor is var (host, _) ? [NewHistory(host), .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
+    public IReadOnlyList<Finding> Findings => _predecessor is ({ } host, _) ? [NewHistory(host), .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
 
     /// <summary>The comparison with a backup that the state knows only from its catalog; null for other runs.</summary>
     public FirstRun? FirstRun { get; private set; }

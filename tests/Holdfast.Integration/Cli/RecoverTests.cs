@@ -136,6 +136,23 @@ public sealed class RecoverTests : IDisposable
         Assert.Equal(others, Directory.EnumerateFiles(folder).Intersect(others).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task An_empty_state_hides_no_archive_unless_the_store_is_taken_over()
+    {
+        await BackUpAsync();
+        var archives = Directory.GetFiles(In("vault/holdfast-own-state"));
+        Directory.Delete(_lab.StateDirectory, recursive: true);
+
+        var refused = await _lab.RunAsync("run", "own");
+
+        Assert.Contains("'holdfast recover'", refused.Ended(1).Output + refused.Error, StringComparison.Ordinal);
+        Assert.Equal(archives, Directory.GetFiles(In("vault/holdfast-own-state")));
+        (await _lab.RunAsync("stores", "take-over", "vault")).Ended(0);
+        (await _lab.RunAsync("run", "own")).Ended(0);
+        Assert.Single(Directory.GetFiles(In("vault/holdfast-own-state")).Except(archives));
+    }
+
     // Each time takes seconds, because passphrases are made expensive to guess.
     private async Task<(string Config, IReadOnlyList<string> Runs)> BackUpAsync(int times = 2)
     {

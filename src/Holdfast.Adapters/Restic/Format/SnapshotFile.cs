@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -25,6 +26,12 @@ internal sealed record OwnFields(CatalogHeader Header, string Kind, string Serie
 
     /// <summary>Whether its tree may lack recorded files: their content was lost, or it was written while its run went on.</summary>
     public bool LacksFiles { get; init; }
+
+    /// <summary>
+    /// Whether another program has given it another tree. Its run then has another id, because the record of the first
+    /// one no longer describes it.
+    /// </summary>
+    public bool IsRewritten { get; init; }
 
     /// <summary>If the source is <c>/</c>, a tree that has just its node; otherwise empty.</summary>
     public byte[] Top { get; init; } = [];
@@ -96,7 +103,14 @@ internal sealed record SnapshotFile
     /// as 'restic repair snapshots' does.
     /// </summary>
     public bool WasCutTo(long bytes) =>
-        Own is null && Tags.Contains(OwnTag) && !HasDeletedFiles && !(FindTotal("total_bytes_processed") <= bytes);
+        Own is null or { IsRewritten: true }
+        && Tags.Contains(OwnTag)
+        && !HasDeletedFiles
+        && !(FindTotal("total_bytes_processed") <= bytes);
+
+    /// <summary>The id of a run that another program has made.</summary>
+    public static string RunOf(DateTimeOffset time, ObjectId id) =>
+        string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyyMMdd-HHmmss}-{id.Abbreviated}");
 
     /// <summary>Such a snapshot.</summary>
     public static SnapshotFile OfDeletedFiles(DateTimeOffset time, ObjectId tree, string host, string path) =>
@@ -204,11 +218,11 @@ internal sealed record SnapshotFile
             ? total
             : null;
 
-    // With another tree, the record of its job no longer describes it.
     private static OwnFields? ReadOwn(JsonElement json, ObjectId tree, DateTimeOffset time)
     {
-        if (json.GetProperty("version").GetInt32() != OwnFields.Version || json.Id("tree") != tree)
+        if (json.GetProperty("version").GetInt32() != OwnFields.Version)
             return null;
+        var isOther = json.Id("tree") != tree;
         var mounts = json.GetProperty("mounts")
             .EnumerateArray()
             .Select(mount =>
@@ -219,7 +233,7 @@ internal sealed record SnapshotFile
             json.Text("source"),
             json.Text("file_system"),
             "",
-            json.Text("run"),
+            isOther ? RunOf(time, tree) : json.Text("run"),
             time,
             [.. mounts]
         )
@@ -234,6 +248,7 @@ internal sealed record SnapshotFile
                 : json.Find("watched")?.GetBoolean() == true ? Consistency.Watched
                 : Consistency.Exact,
             LacksFiles = json.GetProperty("lacks_files").GetBoolean(),
+            IsRewritten = isOther || json.Find("rewritten")?.GetBoolean() == true,
             Top = json.GetProperty("top").GetBytesFromBase64(),
             Writer = json.Find("writer") is { } writer ? WriterRecord.Read(writer.GetBytesFromBase64()) : null,
             Questions = json.GetProperty("questions").GetBytesFromBase64(),
@@ -261,6 +276,8 @@ internal sealed record SnapshotFile
         json.WriteBoolean("changing", own.Consistency == Consistency.Changing);
         json.WriteBoolean("watched", own.Consistency == Consistency.Watched);
         json.WriteBoolean("lacks_files", own.LacksFiles);
+        if (own.IsRewritten)
+            json.WriteBoolean("rewritten", true);
         json.WriteBase64String("top", own.Top);
         json.WriteBase64String("questions", own.Questions);
         if (own.Writer is { } writer)

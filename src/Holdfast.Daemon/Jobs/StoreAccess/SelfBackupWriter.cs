@@ -35,12 +35,21 @@ internal sealed class SelfBackupWriter(string stateDirectory)
         && await FindWriterAsync(store, cancellation) is { } last
         && last != own;
 
+    /// <summary>Whether a store has archives, but none of this installation or one that it was recovered from.</summary>
+    public async Task<bool> IsStrangerAsync(IStore store, CancellationToken cancellation) =>
+        !Read(ClaimsFile).Contains(store.Facts.Uuid)
+        && await FindWriterAsync(store, cancellation) is null
+        && await store.StatAsync(TreePath.From(SelfBackupArchives.Folder), cancellation) is not null;
+
+    /// <summary>Lets this installation add its archives to those of others.</summary>
+    public void Join(IStore store) => Write(ClaimsFile, [.. ReadClaims(), store.Facts.Uuid]);
+
     /// <summary>Makes this installation the writer of a store that is locked.</summary>
     public async Task ClaimAsync(IStore store, CancellationToken cancellation)
     {
         if (store.GetCapability<ISystemFileStore>() is not { } files || RecordName() is not { } name)
             return;
-        var claims = Read(ClaimsFile) is [_, ..] known ? known : [NewId()];
+        var claims = ReadClaims();
         if (await FindWriterAsync(store, cancellation) != claims[0])
             await files.WriteSystemFileAsync(
                 WriterRecord.Folder,
@@ -69,6 +78,8 @@ internal sealed class SelfBackupWriter(string stateDirectory)
             Encoding.UTF8.GetBytes(string.Join('\n', lines)),
             UnixFileMode.UserRead | UnixFileMode.UserWrite
         );
+
+    private string[] ReadClaims() => Read(ClaimsFile) is [_, ..] known ? known : [NewId()];
 
     private string? RecordName() => Read(LineageFile) is [var id, ..] ? $"self-backup-{id}" : null;
 

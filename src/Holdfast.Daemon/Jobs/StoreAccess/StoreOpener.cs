@@ -259,7 +259,8 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         [
             .. config.Jobs.Where(job => job.CopiesFiles && job.To.Contains(name))
                 .OrderBy(job => (job.Name != opener?.Name, job.From != opener?.From))
-                .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path)),
+                .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path,
+                    [.. SourceList.StoresOf(job.From).Select(source => config.FindStore(source)?.Path).OfType<string>()])),
         ],
         State = State,
         ReadsWithoutConfig = config.IsOfLocation,

@@ -46,6 +46,11 @@ internal sealed class TakeOver(IStateDb state, HoldfastConfig config, StoreOpeni
         await using var store = await open(name, false, cancellation);
         var row = await TakeFilesAsync(name, store, isDry, cancellation);
         var archives = new SelfBackupWriter(config.StateDirectory);
+        if (config.Jobs.Any(job => job.Kind == JobKind.SelfBackup && job.To.Contains(name)) && await archives.IsStrangerAsync(store, cancellation))
+        {
+            if (!isDry) archives.Join(store);
+            return row.TakesOver ? row : row with { TakesOver = true, Message = $"{name}: another installation wrote its self-backups. The next run here {(isDry ? "would add" : "adds")} one, which 'holdfast recover' then takes for the newest" };
+        }
         if (!await archives.IsReplacedAsync(store, cancellation)) return row;
         if (!isDry) archives.Forget(store);
         return row.TakesOver ? row : row with { TakesOver = true, Message = $"{name}: a recovered installation wrote the last self-backup. {Next(isDry)}" };

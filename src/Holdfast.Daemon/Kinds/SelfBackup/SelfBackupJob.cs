@@ -60,8 +60,19 @@ internal sealed class SelfBackupJob(
                 $"job '{job.Name}': an installation that was recovered from this one writes its self-backups to {destination}. "
                     + $"Stop this machine if it was replaced; otherwise run: holdfast stores take-over {destination}"
             );
-        await writer.ClaimAsync(store, cancellation);
         var name = ArchiveName.Of(Environment.MachineName, run.Record.Started);
+        // A restored system starts with an empty state, whose archive would hide the one that it needs.
+        if (
+            await writer.IsStrangerAsync(store, cancellation)
+            && await new ArchiveDirectory(store).ListAsync(name.Machine, time.GetUtcNow(), cancellation)
+                is [var newest, ..] earlier
+            && !earlier.Any(one => ours.Contains(one.Name))
+        )
+            throw new JobException(
+                $"job '{job.Name}': {destination} has self-backups of an earlier state of this machine, such as {newest.Name.Text}. "
+                    + $"To continue that state, stop the service and run 'holdfast recover'. To begin anew, run: holdfast stores take-over {destination}"
+            );
+        await writer.ClaimAsync(store, cancellation);
         await WriteAsync(store, name, archive, mayReplace: ours.Contains(name), cancellation);
         await ProveAsync(store, name, passphrase, cancellation);
         ours.Add(name);

@@ -183,6 +183,67 @@ public sealed class SharedRepositoryTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task A_job_continues_its_snapshots_after_restic_has_rewritten_them(bool isStateLost)
+    {
+        _repository.Configure("keep: { days: 30 }");
+        Stage.Write("data/thesis", "old");
+        await Stage.DayAsync();
+        Stage.Write("data/thesis", "newest");
+        Stage.Write("data/secret", "secret");
+        await Stage.DayAsync();
+        await _repository.CurrentResticAsync("rewrite", "--forget", "--exclude", "secret");
+        await _repository.CurrentResticAsync("prune");
+        if (isStateLost)
+            _repository.LoseState();
+
+        Assert.Equal(["thesis=newest"], await _repository.RestoreAsync("--at", "last"));
+        var rows = BackupFixture.Rows(await _repository.RunAsync("snapshots", "one:.", "--json"));
+        Assert.Equal(["backup", "backup"], rows.Select(row => row.GetProperty("job").GetString()));
+        await Stage.TryAsync("stores", "take-over", "one");
+        await Stage.DayAsync();
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task A_working_directory_with_an_entry_of_its_own_name_is_restored_to_its_place()
+    {
+        Stage.Write("data/manage.py", "outer");
+        Stage.Write("data/data/settings.py", "inner");
+        await _repository.ResticAsync("init");
+        _repository.ResticDirectory = "data";
+        await _repository.ResticAsync("backup", ".");
+        var saved = Stage.Tree("data");
+        Directory.Delete(_repository.Place("data"), true);
+
+        var restore = await CommandLine.RunAsync(
+            Stage.Place(""),
+            ["restore", "--backup", "./one", "--password-file", "password", "--in-place"]
+        );
+
+        Assert.Equal(0, restore.ExitCode);
+        Assert.Equal(saved, Stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task The_first_run_asks_if_the_source_lacks_most_files_that_restic_has_saved()
+    {
+        for (var i = 0; i < 200; i++)
+            Stage.Write($"data/files/{i}", $"{i}");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", _repository.Place("data"));
+        Directory.Delete(_repository.Place("data/files"), true);
+        Stage.Write("data/.bashrc", "new");
+
+        var (code, told) = await Stage.TryAsync("run");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("the last snapshot of restic had 200", told, StringComparison.Ordinal);
+        Assert.Single(await _repository.ListByResticAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task A_source_gets_no_file_from_the_snapshot_of_another_directory(bool hasRun)
     {
         Stage.Write("data/own", "own");
