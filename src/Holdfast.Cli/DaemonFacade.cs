@@ -25,6 +25,7 @@ using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 using Holdfast.State;
 using Holdfast.State.Sqlite;
@@ -157,6 +158,11 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
         job.SourceSnapshot == SourceSnapshotRule.Required
         || (job.SourceSnapshot == SourceSnapshotRule.Auto
             && job.Sources.Any(name => config.FindStore(name)?.Path is { } path && HostAbilities.HasSnapshots(path)));
+
+    /// <summary>Whether the source of a backup has a directory with the layers of containers.</summary>
+    public static bool SavesLayers(HoldfastConfig config) =>
+        config.Jobs.Where(job => job.Kind == JobKind.Backup).SelectMany(job => job.Sources).Select(name => config.FindStore(name)?.Path).OfType<string>()
+            .Any(source => ContainerLayers.Places.Where(Directory.Exists).Any(place => $"{Resolve(place)}/".StartsWith($"{Resolve(source).TrimEnd('/')}/", StringComparison.Ordinal)));
 
     /// <summary>A warning if the daemon is another build than this program, which may lack commands or respond differently; null if it is the same.</summary>
     /// <param name="build">The build that the daemon reported; null for earlier versions, which report none.</param>

@@ -34,6 +34,9 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>Whether a database can refer to another one, which must then be loaded first.</summary>
     public bool HasViewsAcrossDatabases => Kind == "mysql";
 
+    /// <summary>How many lines of the former server's configuration files this one lacks, once the roles are loaded.</summary>
+    public int OtherSettings { get; private protected set; }
+
     private protected ServerAccess Options { get; }
 
     private string Socket =>

@@ -28,7 +28,24 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         + "split_part(one, '=', 1), substr(one, strpos(one, '=') + 1)) "
         + "from pg_db_role_setting, unnest(setconfig) one where setrole = 0 and setdatabase = 0";
 
+    private const string SettingPrefix = "-- setting ";
+
+    // The lines of its configuration files, as comments. Some of these files are always in the data directory.
+    private const string Settings = $"""
+        select '{SettingPrefix}' || translate(regexp_replace(file, '.*/', '') || ': ' || line, chr(10) || chr(13), '')
+        from (select sourcefile from pg_file_settings where sourcefile is not null
+            union select current_setting('hba_file') union select current_setting('ident_file')
+            union select to_jsonb(rule) ->> 'file_name' from pg_hba_file_rules rule) files (file),
+            unnest(string_to_array(encode(pg_read_binary_file(file, 0, 1 << 24, true), 'escape'), chr(10))) with ordinality lines (line, number)
+        where line !~ '^[[:space:]]*(#|$)' order by file, number
+        """;
+
+    private const string MayReadSettings =
+        "current_setting('is_superuser')::bool and current_setting('server_version_num')::int >= 110000";
+
     private static readonly string[] Psql = ["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"];
+
+    private bool _hasSettings;
 
     /// <summary>The database for commands that concern the whole server.</summary>
     private string Maintenance { get; init; } = Template;
@@ -100,10 +117,15 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     public override async Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation)
     {
         var existing = (await QueryAsync(null, "select quote_ident(rolname) from pg_roles;", cancellation)).ToHashSet();
-        var lines = (await ReadLinesAsync(dump, cancellation)).Where(line =>
+        var all = await ReadLinesAsync(dump, cancellation);
+        var lines = all.Where(line =>
             Role().Match(line) is not { Success: true } role || !existing.Contains(role.Groups[1].Value)
         );
         await QueryAsync(null, $"begin;\n{string.Join('\n', lines)}\ncommit;", cancellation);
+        var own = await QueryAsync(null, $"select 1 where {MayReadSettings};", cancellation) is [_]
+            ? await QueryAsync(null, $"{Settings};", cancellation)
+            : [];
+        OtherSettings = all.Where(line => line.StartsWith(SettingPrefix, StringComparison.Ordinal)).Except(own).Count();
     }
 
     private protected override async Task<(Dictionary<string, long> Databases, List<DumpGap> Gaps)> SurveyAsync(
@@ -119,9 +141,11 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
                 {Saved} and (datname <> '{Template}' or exists ({Content}) or {IsAltered});
             select 'closed ' || {Name} {Saved} and not datallowconn;
             select 'passwords' where has_table_privilege('pg_authid', 'select');
+            select 'settings' where {MayReadSettings};
             """,
             cancellation
         );
+        _hasSettings = found.Contains("settings");
         var gaps = found["closed"]
             .Select(row => new DumpGap(
                 DumpManifest.FileOf(row[0]),
@@ -180,7 +204,17 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             """ "$0" --help | grep -q -e --restrict-key && set -- "--restrict-key=$KEY" "$@"; exec "$0" "$@" """;
         var settings = $"""{string.Join(' ', Psql)} -c "$1" || exit; shift;""";
         string[] command = database is null
-            ? ["/bin/sh", "-c", settings + Script, "pg_dumpall", SettingsOfAllRoles, "--no-password"]
+            ?
+            [
+                "/bin/sh",
+                "-c",
+                settings + Script,
+                "pg_dumpall",
+                _hasSettings
+                    ? $"select array_to_string(array({Settings}) || array({SettingsOfAllRoles}), chr(10))"
+                    : SettingsOfAllRoles,
+                "--no-password",
+            ]
             : ["/bin/sh", "-c", Script, "pg_dump", "--no-password"];
         if (database is not null)
             command = [.. command, "--create", "--no-tablespaces"];

@@ -9,6 +9,9 @@ public static class HostAbilities
     /// <summary>Whether this process can start programs as root, although it is not root itself.</summary>
     public static bool MayBecomeRoot => Privilege.MayChangeUser(LinuxSystemCalls.Instance);
 
+    /// <summary>Whether it is shown the <c>trusted.</c> attributes of files.</summary>
+    public static bool SeesTrustedAttributes { get; } = Privilege.MayAdminister(LinuxSystemCalls.Instance);
+
     /// <summary>Whether a directory is on a file system that has snapshots; false if it cannot be opened.</summary>
     public static bool HasSnapshots(string path) => Ask(path, root => Subvolumes.IsBtrfs(root.Calls, root.Number));
 

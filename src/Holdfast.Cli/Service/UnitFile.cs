@@ -68,11 +68,9 @@ internal static class UnitFile
     {
         var capabilities = string.Join(' ', needs.MayLease ? Capabilities.OfService.Append(Capabilities.Lease) : Capabilities.OfService);
         text.Append("\n# Capabilities: change owners, modes and times, enter any directory, keep setgid, see open files.\n");
-        if (needs.MakesSnapshots)
-        {
-            text.Append("# For source-snapshot: delete snapshots.\n");
-            capabilities += " CAP_SYS_ADMIN";
-        }
+        if (needs.MakesSnapshots) text.Append("# For source-snapshot: delete snapshots.\n");
+        if (needs.SavesLayers) text.Append("# For the layers of containers: read their trusted. attributes.\n");
+        if (needs.MakesSnapshots || needs.SavesLayers) capabilities += " CAP_SYS_ADMIN";
         if (needs.HasPrivilegedHooks)
         {
             text.Append("# For privileged hooks: start them as root, and end them.\n");

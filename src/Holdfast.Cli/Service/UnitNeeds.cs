@@ -36,6 +36,7 @@ internal sealed record UnitNeeds
         SourceFiles = [.. config.Environments.SelectMany(source => new[] { source.Socket, source.Tracking, source.CaFile, source.Path }).Append(config.Platform.EnvFile).Concat(config.Platform.Compose).OfType<string>()],
         TrackingDirectories = [.. config.Jobs.Where(job => job.Kind == JobKind.Tracking).Select(job => config.FindEnvironments(job.OptionsOf<TrackingOptions>().Platform)?.Tracking).OfType<string>().Select(file => Path.GetDirectoryName(DaemonFacade.Resolve(file))!)],
         MakesSnapshots = config.Jobs.Any(job => DaemonFacade.MakesSnapshots(config, job)),
+        SavesLayers = DaemonFacade.SavesLayers(config),
         HasPrivilegedHooks = config.Hooks.Any(hook => hook is { IsPrivileged: true, Url: null }),
         ChangesUser = config.Stores.Any(store => DaemonFacade.AccountOf(store) is not (null or ServiceLayout.Account)),
         DatabaseSockets = [.. config.Stores.Select(DaemonFacade.SocketOf).OfType<string>()],
@@ -86,6 +87,9 @@ internal sealed record UnitNeeds
 
     /// <summary>Whether it makes and deletes snapshots of file systems.</summary>
     public bool MakesSnapshots { get; init; }
+
+    /// <summary>Whether it backs up the layers of containers.</summary>
+    public bool SavesLayers { get; init; }
 
     /// <summary>Whether it starts programs as root, which may use devices and mount file systems.</summary>
     public bool HasPrivilegedHooks { get; init; }

@@ -146,7 +146,7 @@ internal sealed class PlanBuilder : IPlanSink
             var step = differ.Next(scan.Baseline, WithSteadyTime(scan.Source, scan.Baseline), scan.Destination);
             if (step.TakesSource) await SawSourceAsync(scan.Source!, cancellation);
             if (step.TakesSource && scan.Source!.IsDirectory && _request is { Pairs: true, HasBaseline: true }
-                && await RunningServers.FindAsync(_request, scan.Source, cancellation) is { } server) Report(server);
+                && (await RunningServers.FindAsync(_request, scan.Source, cancellation) ?? (_request.MissesTrusted ? ContainerLayers.FindUnsaved(scan.Source) : null)) is { } unsaved) Report(unsaved);
             if (step.TakesDestination) SawDestination(scan.Destination!);
             var isMalformed = step is { TakesBaseline: true, TakesSource: true, Change: null or { SourceState: not SideState.Content } } && scan.Baseline!.IsMalformed;
             if (isMalformed && !_request.IsReadOnly) Report(Finding.Malformed(scan.Baseline!.Path));

@@ -133,6 +133,9 @@ public sealed record RunRequest
     /// <summary>How many operations are flushed and recorded together at most; null for the default.</summary>
     public int? Batch { get; init; }
 
+    /// <summary>Whether it is a backup of a local source whose <c>trusted.</c> attributes this process cannot see.</summary>
+    public bool MissesTrusted { get; init; }
+
     /// <summary>Whether renames and hard links are detected.</summary>
     public bool Pairs { get; init; }
 

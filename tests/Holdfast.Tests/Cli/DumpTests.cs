@@ -187,6 +187,29 @@ public sealed class DumpTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
+    public async Task The_configuration_of_PostgreSQL_is_saved_and_a_load_names_what_the_server_lacks()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create table t as select 1");
+        Psql(server, "postgres", "alter system set work_mem = '7777kB'");
+        File.AppendAllBytes(
+            Psql(server, "postgres", "show hba_file").Trim(),
+            [.. "host all ada ::1/128 md5 # caf"u8, 0xe9, .. "\r\n"u8]
+        );
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "alter system reset all");
+
+        var told = await RunAsync(true, "restore", "disk:", "--to", "db", "--force");
+
+        var saved = File.ReadAllLines(Place("disk/_roles.sql"));
+        Assert.Contains("-- setting postgresql.auto.conf: work_mem = '7777kB'", saved);
+        Assert.Contains(@"-- setting pg_hba.conf: host all ada ::1/128 md5 # caf\351", saved);
+        Assert.Contains("db lacks 1 line of the former server's configuration", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("lane", "long")]
     public async Task What_PostgreSQL_withholds_fails_the_job_and_replaces_no_dump()
     {

@@ -115,6 +115,13 @@ internal static class LoadHandler
                 dump => call.Sink.OutputAsync($"Loaded {Describe(dump)} into {target}", token),
                 token
             );
+            // They name the memory, paths and networks of another machine, and a wrong one keeps the server from starting.
+            if (server.OtherSettings > 0)
+                await call.Sink.OutputAsync(
+                    $"Note: {target} lacks {HumanFormat.Of(server.OtherSettings, "line")} of the former server's configuration, such as postgresql.auto.conf and pg_hba.conf. "
+                        + $"They are not applied; all are comments at the top of {DumpManifest.RolesFile}",
+                    token
+                );
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
             if (

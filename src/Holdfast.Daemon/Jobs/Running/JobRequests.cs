@@ -111,6 +111,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 // The format of a repository has no place for them.
                 Settings = destination.GetCapability<IRepository>() is null ? CarriedSettings.Of(config, job, run.Started) : null,
                 KeepsVersions = job.KindInfo.KeepsVersions,
+                MissesTrusted = job.KindInfo.KeepsVersions && source?.GetCapability<IRemoteStore>() is null && !HostAbilities.SeesTrustedAttributes,
                 ExpiresDeleted = job.KindInfo.KeepsVersions && job.Keep.Deleted is not null,
                 Keep = job.RecordsRules ? RetentionPlan.RulesToRecord(config, job, run.Destination) : null,
                 EmptiesSource = job.KindInfo.RemovesSource,
