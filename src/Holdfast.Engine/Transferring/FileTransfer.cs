@@ -69,7 +69,7 @@ internal sealed class FileTransfer(TransferJob job)
             // The beginning of a dump must not take the place of a whole one.
             if (isShorter && isUnfinished) return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: is still being written") { IsDue = true });
             var isMalformed = _formats is null ? source.IsUncheckedDatabase : await IsMalformedAsync(_formats, operation, reader.Entry, cancellation);
-            if (await TryStageAsync(operation, reader, directory, attempt == Attempts && TakesTorn(operation, reader.Entry), cancellation) is { } staged)
+            if (await TryStageAsync(operation, reader, directory, (attempt == Attempts && TakesTorn(operation, reader.Entry)) || IsSystemJournal(reader.Entry), cancellation) is { } staged)
             {
                 if (IsSourceDamaged(operation, staged))
                 {
@@ -97,6 +97,10 @@ internal sealed class FileTransfer(TransferJob job)
         job.KeepsVersions && !file.IsSizeUnknown
         && (operation is not { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsTorn: false } whole }
             || (file.Size >= whole.Size && job.Time.GetUtcNow().ToUnixTimeSeconds() - whole.PlacedAt > WholeCopyLife));
+
+    // systemd's journal gets a line for each thing that a run logs, and its readers expect a writer at work.
+    private bool IsSystemJournal(Entry file) =>
+        job.KeepsVersions && file is { IsSizeUnknown: false, Path: { Depth: > 2 } path } && path.Name.EndsWith(".journal"u8) && path.Parent.Parent.Name.SequenceEqual("journal"u8);
 
     // Its writer may just have paused.
     private async ValueTask<bool> IsUnfinishedDumpAsync(Entry file, CancellationToken cancellation) =>
@@ -206,7 +210,7 @@ internal sealed class FileTransfer(TransferJob job)
         try
         {
             var write = await StageAsync(operation, reader.Entry, content, directory, cancellation);
-            var read = content.Change == ReadingChange.Other ? reader.Entry with { Uncopied = reader.Entry.Uncopied | UncopiedAttributes.Torn } : reader.Entry;
+            var read = content.Change == ReadingChange.Other && !IsSystemJournal(reader.Entry) ? reader.Entry with { Uncopied = reader.Entry.Uncopied | UncopiedAttributes.Torn } : reader.Entry;
             return new StagedOperation(operation, write, read, content.Change != ReadingChange.None);
         }
         catch (IOException) when (content.IsRefused) { return null; }
