@@ -308,6 +308,7 @@ public abstract class DatabaseServer : DumpSource
     }
 
     /// <summary>The first of some variables that the container was created with; null if it has none.</summary>
+    /// <remarks>The images of these servers also take each value from the file that <c>NAME_FILE</c> names.</remarks>
     private protected async Task<string?> FindVariableAsync(string[] names, CancellationToken cancellation)
     {
         if (Options.Container is not { } container)
@@ -319,6 +320,14 @@ public abstract class DatabaseServer : DumpSource
             {
                 if (await api.FindVariableAsync(container, name, cancellation) is { Length: > 0 } value)
                     return value;
+                if (await api.FindVariableAsync(container, $"{name}_FILE", cancellation) is not { Length: > 0 } file)
+                    continue;
+                // A server that trusts its socket needs no password that its account cannot read.
+                string[] read = ["/bin/sh", "-c", """[ ! -r "$0" ] || cat <"$0" """, file];
+                using var reader = await StartAsync(read, [], null, cancellation);
+                var text = await reader.ExchangeAsync(_ => Task.CompletedTask, cancellation);
+                if (text.TrimEnd('\n') is { Length: > 0 } content)
+                    return content;
             }
             return null;
         }

@@ -138,7 +138,7 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
     }
 
     private protected override DatabaseServer At(string directory) =>
-        new MySqlServer(Options with { Host = $"{directory}/socket", Port = null, User = "root" }, "")
+        new MySqlServer(Options with { Host = $"{directory}/socket", Port = null, User = "root", Account = null }, "")
         {
             IsScratch = true,
         };
@@ -253,7 +253,7 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
         return await StartAsync(
             ["/bin/sh", "-c", Either, program, other, .. connection.OfType<string>(), .. arguments],
             [("MYSQL_PWD", secret)],
-            null,
+            Options.Account,
             cancellation
         );
     }

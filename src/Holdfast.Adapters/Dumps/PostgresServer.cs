@@ -121,7 +121,13 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var lines = all.Where(line =>
             Role().Match(line) is not { Success: true } role || !existing.Contains(role.Groups[1].Value)
         );
-        await QueryAsync(null, $"begin;\n{string.Join('\n', lines)}\ncommit;", cancellation);
+        var passwords =
+            from owner in await FindOwnerWithoutPasswordAsync(cancellation)
+            from line in all.Where(line => line.StartsWith($"ALTER ROLE {owner} WITH ", StringComparison.Ordinal))
+            let saved = Password().Match(line)
+            where saved.Success
+            select $"ALTER ROLE {owner}{saved.Value};";
+        await QueryAsync(null, $"begin;\n{string.Join('\n', lines.Concat(passwords))}\ncommit;", cancellation);
         var own = await QueryAsync(null, $"select 1 where {MayReadSettings};", cancellation) is [_]
             ? await QueryAsync(null, $"{Settings};", cancellation)
             : [];
@@ -245,6 +251,19 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
 
     [GeneratedRegex("""^(?:CREATE|ALTER) ROLE ((?:"[^"]*"|[^" ;])+)(?:;| WITH )""")]
     private static partial Regex Role();
+
+    [GeneratedRegex(" PASSWORD '[^']*'")]
+    private static partial Regex Password();
+
+    // A new server has this superuser already, mostly without a password.
+    private async Task<string[]> FindOwnerWithoutPasswordAsync(CancellationToken cancellation) =>
+        await QueryAsync(null, "show is_superuser;", cancellation) is ["on"]
+            ? await QueryAsync(
+                null,
+                "select quote_ident(rolname) from pg_authid where oid = 10 and rolpassword is null;",
+                cancellation
+            )
+            : [];
 
     // A dump empties the search path. Functions in constraints, indexes and views may rely on that of their database.
     private async Task FillAsync(

@@ -153,6 +153,7 @@ public sealed class LabFireTests(Podman podman) : IClassFixture<Podman>, IDispos
             cd "$1"; chmod 755 . ..; mkdir -p usr var etc run/postgresql; ln -sfn ../run var/run
             mkdir -p -m 1777 tmp; chmod 777 run/postgresql
             for name in bin sbin lib lib64; do ln -sfn usr/$name $name; done; cp /etc/passwd /etc/group etc/
+            echo lab > etc/role
             """,
             root
         );
@@ -160,7 +161,7 @@ public sealed class LabFireTests(Podman podman) : IClassFixture<Podman>, IDispos
         var data = (await podman.CommandAsync("volume", "inspect", "-f", "{{.Mountpoint}}", "postgres_data")).Trim();
         Shell.Run("chown postgres \"$1\"", data);
         await podman.CommandAsync([
-            .. $"run -d --name {Server} --network=none --user postgres -e POSTGRES_USER=lab".Split(' '),
+            .. $"run -d --name {Server} --network=none --user postgres -e POSTGRES_USER_FILE=/etc/role".Split(' '),
             .. "-v /usr:/usr:ro -v postgres_data:/var/lib/postgresql/data --rootfs".Split(' '),
             root,
             "/bin/sh",

@@ -209,6 +209,26 @@ public sealed class DumpTests : IDisposable
         Assert.Contains("db lacks 1 line of the former server's configuration", told, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("null", true)]
+    [InlineData("'newer'", false)]
+    [Trait("lane", "slow")]
+    public async Task The_first_superuser_gets_its_password_back_unless_it_has_one(string password, bool isBack)
+    {
+        const string Hash = "select rolpassword from pg_authid where rolname = 'postgres'";
+        var server = StartPostgres();
+        Psql(server, "postgres", "create table t as select 1; alter role postgres password 'saved'");
+        var saved = Psql(server, "postgres", Hash);
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", $"alter role postgres password {password}");
+        var newer = Psql(server, "postgres", Hash);
+
+        await RunAsync(true, "restore", "disk:", "--to", "db", "--force");
+
+        Assert.Equal(isBack ? saved : newer, Psql(server, "postgres", Hash));
+    }
+
     [Fact]
     [Trait("lane", "long")]
     public async Task What_PostgreSQL_withholds_fails_the_job_and_replaces_no_dump()

@@ -72,12 +72,13 @@ public sealed record DatabaseStoreOptions(DatabaseEngine Engine) : DumpStoreOpti
 
     /// <summary>
     /// The account of this machine that the client programs need; null for none. On its socket, PostgreSQL usually
-    /// admits the account that has the name of the role.
+    /// admits the account that has the name of the role, and MariaDB admits root.
     /// </summary>
     public string? PeerAccount =>
-        this is { Engine: DatabaseEngine.Postgres, Password: null, Container: null, Host: null or ['/', ..] }
-            ? User ?? "postgres"
-            : null;
+        this is not { Password: null, Container: null, Host: null or ['/', ..] } ? null
+        : Engine == DatabaseEngine.Postgres ? User ?? "postgres"
+        : User is null or "root" ? "root"
+        : null;
 
     /// <summary>The name of the kind.</summary>
     public string Kind => Engine == DatabaseEngine.Postgres ? "postgres" : "mysql";

@@ -43,14 +43,16 @@ public sealed class UnitFileTests
     }
 
     [Theory]
-    [InlineData("host: /run/postgresql", true)]
-    [InlineData("host: /run/postgresql, user: holdfast", false)]
-    [InlineData("host: /run/postgresql, password: \"env:SECRET\"", false)]
-    [InlineData("container: db", false)]
+    [InlineData("postgres, host: /run/postgresql", true)]
+    [InlineData("postgres, host: /run/postgresql, user: holdfast", false)]
+    [InlineData("postgres, host: /run/postgresql, password: \"env:SECRET\"", false)]
+    [InlineData("postgres, container: db", false)]
+    [InlineData("mysql, host: /run/mysqld/mysqld.sock, user: root", true)]
+    [InlineData("mysql, host: /run/mysqld/mysqld.sock, user: backup", false)]
     public void Only_peer_authentication_lets_the_sandboxed_service_change_its_user(string access, bool changes)
     {
         var config = Reading.Good($$"""
-            stores: { db: { kind: postgres, {{access}} }, b: { kind: local, path: /mnt/b } }
+            stores: { db: { kind: {{access}} }, b: { kind: local, path: /mnt/b } }
             jobs: { j: { kind: backup, from: db, to: b } }
             """);
         var unit = UnitFile.Write(UnitNeeds.Of(config, "/usr/bin/holdfast", new ServiceLayout(), 252));
