@@ -123,6 +123,8 @@ internal sealed class ServiceInstaller(CommandContext context, IProcessRunner ru
         await DoAsync("reload systemd units", () => _systemd.AskAsync(["daemon-reload"], cancellation));
         await DoAsync($"enable {ServiceLayout.Unit}", () => _systemd.AskAsync(["enable", "--quiet", ServiceLayout.Unit], cancellation));
         await DoAsync($"start {ServiceLayout.Unit}", () => _systemd.AskAsync([isNew ? "restart" : "start", ServiceLayout.Unit], cancellation));
+        // A reload waits for current runs.
+        if (!isNew) await DoAsync("apply the configuration", () => _systemd.AskAsync(["reload", "--no-block", ServiceLayout.Unit], cancellation));
         if (AppliesChanges ?? File.Exists(layout.ApplyPathFile))
             await DoAsync($"start {Path.GetFileName(layout.ApplyPathFile)}", () => _systemd.AskAsync(["enable", "--now", "--quiet", Path.GetFileName(layout.ApplyPathFile)], cancellation));
         if (!isDryRun) screen.Line("Show its status with 'holdfast service status', and its log with 'journalctl -u holdfast'");

@@ -3,6 +3,7 @@ using Holdfast.Adapters.Secrets;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -152,7 +153,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             && earlier?.Settings.FirstOrDefault(field => Sets(field, "filters")) is { } filters
         )
             yield return $"the earlier filters also apply to the new folders: {filters}";
-        foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name))
+        foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name && Series.IsOfJob(job.Name)))
         {
             string[] settings =
             [

@@ -33,7 +33,10 @@ internal sealed class OpenDestination(IStateDb state, RunRequest request, SyncPa
             // The run warns that it is open.
         }
 
-        static bool IsContent(Entry entry) => !entry.Path.IsRoot && entry.Path != LostAndFound.AtTop;
+        static bool IsContent(Entry entry) =>
+            !entry.Path.IsRoot
+            && entry.Path != LostAndFound.AtTop
+            && !entry.Path.AndAbove().Contains(TreePath.From(ReservedDirectory.SelfBackups));
     }
 
     /// <summary>The warning about a destination in which users can reach their copies; null for any other.</summary>

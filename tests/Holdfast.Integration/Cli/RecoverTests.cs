@@ -149,6 +149,7 @@ public sealed class RecoverTests : IDisposable
         Assert.Contains("'holdfast recover'", refused.Ended(1).Output + refused.Error, StringComparison.Ordinal);
         Assert.Equal(archives, Directory.GetFiles(In("vault/holdfast-own-state")));
         (await _lab.RunAsync("stores", "take-over", "vault")).Ended(0);
+        (await _lab.RunAsync("stores", "take-over", "copy")).Ended(0);
         (await _lab.RunAsync("run", "own")).Ended(0);
         Assert.Single(Directory.GetFiles(In("vault/holdfast-own-state")).Except(archives));
     }

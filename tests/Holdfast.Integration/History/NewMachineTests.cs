@@ -165,6 +165,7 @@ public sealed class NewMachineTests : IDisposable
     [InlineData("[lab]", "mkdir copy/lost+found", "700", false)]
     [InlineData("[lab]", "mkdir copy/films", "755", true)]
     [InlineData("[lab]", "mkdir copy/films; chmod 750 .", "755", false)]
+    [InlineData("[lab]", "mkdir copy/holdfast-own-state; touch copy/holdfast-own-state/archive", "700", false)]
     [InlineData("[lab]", "mkdir copy/films; chmod 700 .; setfacl -m u:7001:x .", "755", true)]
     [InlineData("[lab]", "chown 7001 copy", "700", true)]
     [InlineData("lab", ":", "755", true)]
