@@ -13,6 +13,9 @@ public abstract class DumpSource
     internal IReadOnlyDictionary<string, DumpGap> Gaps { get; private protected set; } =
         new Dictionary<string, DumpGap>();
 
+    /// <summary>The files of the last list whose rows refer to those of another database, with its name.</summary>
+    internal virtual IEnumerable<(string File, string Other)> References => [];
+
     /// <summary>Whether a file that the last list lacks may only be hidden from it, and not deleted.</summary>
     internal virtual bool MayHide(string file) => false;
 

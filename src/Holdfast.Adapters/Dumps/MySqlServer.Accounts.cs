@@ -3,7 +3,7 @@ using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Adapters.Dumps;
 
-// The dump of the accounts begins with the plugins by which they log in, the definitions of other servers, and time zones.
+// The dump of the accounts begins with the plugins for logins and tables, the definitions of other servers, and time zones.
 // Then it has a comment with each account in hexadecimal, and its statements.
 internal sealed partial class MySqlServer
 {
@@ -16,7 +16,8 @@ internal sealed partial class MySqlServer
 
     private const string Plugins =
         $"select concat('{Install}', plugin_name, ' SONAME ', quote(plugin_library)) from information_schema.plugins "
-        + $"where plugin_type = 'AUTHENTICATION' and plugin_library is not null order by 1 {All};\n";
+        + "where (plugin_type = 'AUTHENTICATION' or plugin_name in (select engine from information_schema.tables)) "
+        + $"and plugin_library is not null order by 1 {All};\n";
 
     private const string CreateServer = "CREATE SERVER ";
 
@@ -38,11 +39,22 @@ internal sealed partial class MySqlServer
     // The grants to everybody, since MariaDB 10.11.
     private const string Public = "PUBLIC";
 
+    private static readonly string[] BuiltIn = [Public, "'root'@", "'mysql'@", "'mysql.", "'mariadb.sys'@", "''@"];
+
     // A statement that fails costs nothing else, except that an account which cannot be created gets no grants.
     public override async Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation)
     {
         var lines = await ReadLinesAsync(dump, cancellation);
         var accounts = FindMissing(lines, await AccountsAsync(cancellation));
+        KeptAccounts =
+        [
+            .. accounts
+                .Where(one =>
+                    one.Creation.Count == 0
+                    && !BuiltIn.Any(start => one.Name.StartsWith(start, StringComparison.Ordinal))
+                )
+                .Select(one => one.Name),
+        ];
         var installed = await QueryAsync(
             null,
             $"select plugin_name from information_schema.plugins {All};",
@@ -52,10 +64,14 @@ internal sealed partial class MySqlServer
         foreach (var line in lines.Where(line => line.StartsWith(Install, StringComparison.Ordinal)))
         {
             var name = line.Split(' ')[2];
+            var isEngine = !IsScratch && line.Contains(" SONAME 'ha_", StringComparison.Ordinal);
             if (
                 !installed.Contains(name)
-                && accounts.Exists(one =>
-                    one.Creation.Exists(create => create.Contains(name, StringComparison.Ordinal))
+                && (
+                    isEngine
+                    || accounts.Exists(one =>
+                        one.Creation.Exists(create => create.Contains(name, StringComparison.Ordinal))
+                    )
                 )
             )
                 Note($"plugin {name}", await TryAsync([line], cancellation));

@@ -12,6 +12,10 @@ internal sealed partial class MySqlServer
     private const string Script = "holdfast_definitions";
     private const string Setup = "set sql_mode = '', lock_wait_timeout = 60, foreign_key_checks = 0;\n";
 
+    // The former server may have had other settings, or got its rows without checks.
+    private const string Tolerance =
+        "/*M!100201 SET check_constraint_checks = 0, innodb_strict_mode = 0, max_heap_table_size = 1 << 40 */;\n";
+
     // A value takes up to twice its size in a dump, so a server can hold rows that its limit does not let in again.
     // Events would change the rows before they are counted.
     public override async Task LoadAsync(
@@ -38,7 +42,16 @@ internal sealed partial class MySqlServer
             {
                 // What is loaded before an error stays: the views of two databases can need each other's tables.
                 await DropAsync(manifest.Database!);
-                await FeedAsync(manifest, dump, Adapt, cancellation);
+                try
+                {
+                    await FeedAsync(manifest, dump, Adapt, cancellation);
+                }
+                catch (ProgramException e)
+                {
+                    throw new ProgramException(
+                        $"{e.Message}. What was loaded before that stays, and is incomplete; repeat the load with --force"
+                    );
+                }
             }
         }
         finally
@@ -59,9 +72,9 @@ internal sealed partial class MySqlServer
     // A database that could not be dropped gets its options by a statement of its own.
     private byte[] Adapt(byte[] header)
     {
-        var modes = IsScratch ? "NO_DIR_IN_CREATE,ALLOW_INVALID_DATES," : "ALLOW_INVALID_DATES,";
-        var text = ModeSetting().Replace(Encoding.Latin1.GetString(header), $"$0{modes}", 1);
-        return Encoding.Latin1.GetBytes(Creation().Replace(text, "$0ALTER DATABASE ${options}\n", 1));
+        var modes = IsScratch ? "NO_DIR_IN_CREATE" : "NO_ENGINE_SUBSTITUTION";
+        var text = ModeSetting().Replace(Encoding.Latin1.GetString(header), $"$0{modes},ALLOW_INVALID_DATES,", 1);
+        return Encoding.Latin1.GetBytes(Tolerance + Creation().Replace(text, "$0ALTER DATABASE ${options}\n", 1));
     }
 
     [GeneratedRegex("@OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='")]

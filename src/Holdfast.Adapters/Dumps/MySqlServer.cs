@@ -24,6 +24,9 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
     // It must not write to the DATA DIRECTORY of a table, which belongs to the real server.
     private bool IsScratch { get; init; }
 
+    internal override IEnumerable<(string File, string Other)> References =>
+        _found["reference"].Select(row => (DumpManifest.FileOf(row[0]), row[1]));
+
     private bool SeesAll => _grants.Has(null, "SELECT") || _grants.Has(null, "SHOW DATABASES");
 
     private protected override (string Start, string Stop) ScratchScript =>
@@ -69,7 +72,8 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
                 select event_schema, 4 from information_schema.events) objects group by name, kind having count(*) > @limit;
             select concat('database ', hex(schema_name), ' ', hex(concat((select coalesce(sum(data_length), 0)
                 from information_schema.tables where table_schema = schema_name))))
-                from information_schema.schemata where schema_name {Own};
+                from information_schema.schemata where schema_name {Own}
+                and (left(schema_name, 9) <> '#mysql50#' or schema_name in (select table_schema from information_schema.tables));
             select distinct concat(if(data_type = 'bigint', 'history ', 'rows '), hex(table_schema), ' ', hex(table_name))
                 from information_schema.columns where table_schema {Own}
                 and (data_type = 'float' or {MySqlExactDump.IsUnmapped} or {MySqlExactDump.IsAmbiguous}
@@ -80,6 +84,8 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
                 from information_schema.tables where table_schema {Own} and table_type in ('VIEW', 'SYSTEM VERSIONED');
             select distinct concat('routine ', hex(routine_schema))
                 from information_schema.routines where routine_definition is null;
+            select distinct concat('reference ', hex(constraint_schema), ' ', hex(unique_constraint_schema))
+                from information_schema.referential_constraints where hex(constraint_schema) <> hex(unique_constraint_schema);
             """,
             cancellation
         );

@@ -46,6 +46,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     private static readonly string[] Psql = ["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"];
 
     private bool _hasSettings;
+    private bool _isSuperuser;
 
     /// <summary>The database for commands that concern the whole server.</summary>
     private string Maintenance { get; init; } = Template;
@@ -121,13 +122,19 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var lines = all.Where(line =>
             Role().Match(line) is not { Success: true } role || !existing.Contains(role.Groups[1].Value)
         );
+        var added = await QueryAsync(
+            null,
+            "select quote_ident(rolname) from pg_roles where oid >= 16384;",
+            cancellation
+        );
+        KeptAccounts = [.. all.Select(line => Role().Match(line).Groups[1].Value).Intersect(added)];
         var passwords =
             from owner in await FindOwnerWithoutPasswordAsync(cancellation)
             from line in all.Where(line => line.StartsWith($"ALTER ROLE {owner} WITH ", StringComparison.Ordinal))
             let saved = Password().Match(line)
             where saved.Success
             select $"ALTER ROLE {owner}{saved.Value};";
-        await QueryAsync(null, $"begin;\n{string.Join('\n', lines.Concat(passwords))}\ncommit;", cancellation);
+        await ApplyRolesAsync(string.Join('\n', lines.Concat(passwords)), cancellation);
         var own = await QueryAsync(null, $"select 1 where {MayReadSettings};", cancellation) is [_]
             ? await QueryAsync(null, $"{Settings};", cancellation)
             : [];
@@ -148,10 +155,11 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             select 'closed ' || {Name} {Saved} and not datallowconn;
             select 'passwords' where has_table_privilege('pg_authid', 'select');
             select 'settings' where {MayReadSettings};
+            select 'superuser' where current_setting('is_superuser')::bool;
             """,
             cancellation
         );
-        _hasSettings = found.Contains("settings");
+        (_hasSettings, _isSuperuser) = (found.Contains("settings"), found.Contains("superuser"));
         var gaps = found["closed"]
             .Select(row => new DumpGap(
                 DumpManifest.FileOf(row[0]),
@@ -169,7 +177,20 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
                     HasRest: true
                 )
             );
-        return (SizesOf(found["database"]), gaps);
+        var databases = SizesOf(found["database"]);
+        foreach (var database in databases.Keys.Where(_ => !_isSuperuser))
+        {
+            if (await FindWithheldAsync(database, cancellation) is [_, ..] parts)
+                gaps.Add(
+                    new(
+                        DumpManifest.FileOf(database),
+                        $"the account cannot dump its {string.Join(" and ", parts)}",
+                        "use a superuser",
+                        HasRest: true
+                    )
+                );
+        }
+        return (databases, gaps);
     }
 
     private protected override async Task<bool> IsFilledAsync(string database, CancellationToken cancellation) =>
@@ -181,7 +202,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     {
         var isSuperuser = await QueryAsync(null, "show is_superuser;", cancellation) is ["on"];
         var replica = isSuperuser ? " -c session_replication_role=replica" : "";
-        return await RunAsync(Psql, null, cancellation, $"-c default_transaction_read_only=off{replica}");
+        return await RunAsync(Psql, null, cancellation, $"-c default_transaction_read_only=off -c role=none{replica}");
     }
 
     private protected override DatabaseServer At(string directory) =>
@@ -222,6 +243,9 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
                 "--no-password",
             ]
             : ["/bin/sh", "-c", Script, "pg_dump", "--no-password"];
+        // A database can give each session another role, which may see less.
+        if (_isSuperuser)
+            command = [.. command, "--role=none"];
         if (database is not null)
             command = [.. command, "--create", "--no-tablespaces"];
         else if (!Gaps.ContainsKey(DumpManifest.RolesFile))
@@ -254,6 +278,48 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
 
     [GeneratedRegex(" PASSWORD '[^']*'")]
     private static partial Regex Password();
+
+    // Since PostgreSQL 16, only an account with the admin option can be the grantor of a membership.
+    private async Task ApplyRolesAsync(string script, CancellationToken cancellation)
+    {
+        var (withoutGrantors, error) = (Grantor().Replace(script, "$1;"), "");
+        foreach (var attempt in new[] { script, withoutGrantors }.Distinct())
+        {
+            try
+            {
+                await QueryAsync(null, $"begin;\n{attempt}\ncommit;", cancellation);
+                return;
+            }
+            catch (ProgramException e)
+            {
+                error = e.Message;
+            }
+        }
+        // One statement must not cost the other roles, which the databases need.
+        await QueryAsync(null, $"\\set ON_ERROR_STOP 0\n{withoutGrantors}", cancellation);
+        throw new ProgramException($"they were loaded except for what the server refuses, beginning with: {error}");
+    }
+
+    [GeneratedRegex("""^(GRANT .+) GRANTED BY (?:"[^"]*"|[^" ;])+;$""", RegexOptions.Multiline)]
+    private static partial Regex Grantor();
+
+    // What pg_dump leaves out for an account that is no superuser, without an error.
+    private async Task<string[]> FindWithheldAsync(string database, CancellationToken cancellation)
+    {
+        const string Query = """
+            select distinct 'subscriptions' from pg_subscription join pg_database d on d.oid = subdbid where datname = current_database();
+            select distinct 'options of user mappings' from pg_user_mappings where umoptions is null;
+            """;
+        try
+        {
+            return await QueryAsync(database, Query, cancellation);
+        }
+        catch (ProgramException)
+        {
+            // Its dump fails in the same way, and reports that without stopping the others.
+            return [];
+        }
+    }
 
     // A new server has this superuser already, mostly without a password.
     private async Task<string[]> FindOwnerWithoutPasswordAsync(CancellationToken cancellation) =>

@@ -75,6 +75,7 @@ internal abstract partial class SqlDumpCheck(string kind, string? database, stri
 internal sealed partial class PostgresDumpCheck(string? database)
     : SqlDumpCheck("postgres", database, $"-- PostgreSQL database {(database is null ? "cluster " : "")}dump complete")
 {
+    private string? _encoding;
     private string? _header;
     private bool _isAnnounced;
     private int _column;
@@ -82,6 +83,8 @@ internal sealed partial class PostgresDumpCheck(string? database)
 
     protected override string? FindTable(string line)
     {
+        if (_encoding is null && line.Split('\'') is ["SET client_encoding = ", var encoding, ";"])
+            _encoding = encoding;
         _isAnnounced |= line.StartsWith("-- Data for Name: ", StringComparison.Ordinal);
         if (_header is null && !(_isAnnounced && line.StartsWith("COPY ", StringComparison.Ordinal)))
             return null;
@@ -91,7 +94,8 @@ internal sealed partial class PostgresDumpCheck(string? database)
             return null;
         var table = Copy().Match(_header).Groups[1].Value;
         (_header, _isAnnounced) = (null, false);
-        return table;
+        // In another encoding, bytes that are valid UTF-8 mean other letters.
+        return _encoding is null or "UTF8" or "SQL_ASCII" || Ascii.IsValid(table) ? table : $"{table}\uFFFD";
     }
 
     // The rows end with the line "\.", which no row can begin with.

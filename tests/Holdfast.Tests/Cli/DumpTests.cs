@@ -209,6 +209,90 @@ public sealed class DumpTests : IDisposable
         Assert.Contains("db lacks 1 line of the former server's configuration", told, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_database_comes_back_whatever_its_default_role_and_encoding_are()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create role ann");
+        Psql(server, "postgres", "create database app owner ann encoding 'LATIN1' locale 'C' template template0");
+        Psql(server, "app", "create extension pg_stat_statements; create table U&\"gr\\00C3\\00B6\" as select 7 x");
+        Psql(server, "postgres", "alter database app set role = ann");
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "drop database app");
+
+        await RunAsync(true, "restore", "disk:app.sql", "--to", "db");
+
+        Assert.Equal("7", Psql(server, "app", "set role none; select x from U&\"gr\\00C3\\00B6\"").Trim());
+    }
+
+    [Theory]
+    [InlineData("create subscription s connection 'host=/none' publication p with (connect = false)", "subscriptions")]
+    [InlineData(
+        "create extension postgres_fdw; create server f foreign data wrapper postgres_fdw; create user mapping for postgres server f options (user 'u')",
+        "user mappings"
+    )]
+    [Trait("lane", "slow")]
+    public async Task What_only_a_superuser_can_dump_makes_a_dump_incomplete(string sql, string named)
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create table t as select 1; create role ada login in role pg_read_all_data");
+        Psql(server, "postgres", sql);
+        Configure($"kind: postgres, host: {server}, user: ada");
+
+        var told = await RunAsync(false, "run", "j") + await RunAsync(null, "findings", "--json");
+
+        Assert.Contains(named, told, StringComparison.Ordinal);
+        Assert.True(File.Exists(Place("disk/_incomplete.postgres.sql")));
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_table_keeps_its_engine_and_keys_between_databases_and_kept_accounts_are_named()
+    {
+        var server = StartMariaDb();
+        MariaDb(
+            server,
+            """
+            install soname 'ha_archive'; create database a; create table a.log (x int) engine = archive;
+            create database b; create table b.orders (id int primary key);
+            create table a.items (id int, foreign key (id) references b.orders (id)); create user app@localhost;
+            create table b.unchecked (x int check (x > 0)); set check_constraint_checks = 0; insert into b.unchecked values (0);
+            """
+        );
+        Shell("mkdir -m 700 \"$1/data/lost+found\"", server);
+        Configure($"kind: mysql, host: {server}/socket");
+        await RunAsync(true, "run", "j");
+        MariaDb(server, "drop database a; drop database b; uninstall soname 'ha_archive'");
+
+        var alone = await RunAsync(false, "restore", "disk:a.sql", "--to", "db");
+        var told = await RunAsync(true, "restore", "disk:", "--to", "db", "--force");
+
+        Assert.Contains("keep their passwords and privileges: 'app'@'localhost'.", told, StringComparison.Ordinal);
+        Assert.Contains("ARCHIVE", alone, StringComparison.Ordinal);
+        Assert.Contains("ENGINE=ARCHIVE", MariaDb(server, "show create table a.log"), StringComparison.Ordinal);
+        Assert.Contains("linked-databases", await RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_setting_of_a_role_that_the_server_refuses_costs_no_database()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create role ann; alter role ann set work_mem = '9MB'; create role zoe");
+        Psql(server, "postgres", "create table t as select 7 x; alter table t owner to zoe");
+        Psql(server, "postgres", "update pg_db_role_setting set setconfig = '{work_mem=plenty}'");
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "drop table t; drop role ann, zoe");
+
+        var told = await RunAsync(false, "restore", "disk:", "--to", "db");
+
+        Assert.Contains("plenty", told, StringComparison.Ordinal);
+        Assert.Equal("7", Psql(server, "postgres", "set role zoe; select x from t").Trim());
+    }
+
     [Theory]
     [InlineData("null", true)]
     [InlineData("'newer'", false)]

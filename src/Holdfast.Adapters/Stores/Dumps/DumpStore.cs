@@ -81,6 +81,8 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
                     request.Warn?.Invoke(
                         new Finding(Incomplete, Severity.Warning, entry.Path, gap.Message, gap.Advice)
                     );
+                foreach (var (_, other) in source.References.Where(one => one.File == NameOf(entry.Path)))
+                    request.Warn?.Invoke(Linked(entry.Path, other));
                 yield return entry with
                 {
                     Size = known.GetValueOrDefault(entry.Path, entry.Size),
@@ -159,6 +161,15 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
                 "begin a pattern with the name of the source that it is meant for, as in /www/**.sql"
             );
     }
+
+    private static Finding Linked(TreePath path, string other) =>
+        new(
+            "linked-databases",
+            Severity.Warning,
+            path,
+            $"it has foreign keys to the database {other}, whose dump is of another moment, so restored rows may lack those that they refer to",
+            "pause their writers with hooks, or dump both in one transaction with a store of kind command; then acknowledge this"
+        );
 
     // A server that restarts, or a deadlock with a migration, ends a dump that succeeds soon after.
     private StoreFault FaultOf(TreePath path) =>

@@ -122,6 +122,12 @@ internal static class LoadHandler
                         + $"They are not applied; all are comments at the top of {DumpManifest.RolesFile}",
                     token
                 );
+            if (server.KeptAccounts.Count > 0)
+                await call.Sink.OutputAsync(
+                    $"Note: these accounts existed in {target}, and keep their passwords and privileges: {string.Join(", ", server.KeptAccounts)}. "
+                        + $"The saved ones are in {DumpManifest.RolesFile}",
+                    token
+                );
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
             if (

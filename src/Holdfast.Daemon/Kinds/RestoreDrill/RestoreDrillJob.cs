@@ -82,7 +82,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
                 && await WasReplacedAsync(records, pair, snapshot, cancellation)
             )
                 continue;
-            return outcomes;
+            return outcomes.Count == 0 && snapshot is not { IsComplete: true } ? null : outcomes;
         }
     }
 
