@@ -67,6 +67,7 @@ internal sealed class SelfBackupJob(
             && await new ArchiveDirectory(store).ListAsync(name.Machine, time.GetUtcNow(), cancellation)
                 is [var newest, ..] earlier
             && !earlier.Any(one => ours.Contains(one.Name))
+            && await IsOfThisDirectoryAsync(store, newest.Entry, place, passphrase, cancellation)
         )
             throw new JobException(
                 $"job '{job.Name}': {destination} has self-backups of an earlier state of this machine, such as {newest.Name.Text}. "
@@ -188,6 +189,33 @@ internal sealed class SelfBackupJob(
                 .Where(run => run.Destination == destination)
                 .Select(run => ArchiveName.Of(Environment.MachineName, run.Started)),
         ];
+
+    // Other installations of the same name have another state directory or passphrase.
+    private async Task<bool> IsOfThisDirectoryAsync(
+        IStore store,
+        Entry archive,
+        ScratchDirectory place,
+        string passphrase,
+        CancellationToken cancellation
+    )
+    {
+        await using var plain = File.Create(Path.Combine(place.Path, "earlier"));
+        try
+        {
+            await new ArchiveDirectory(store).ReadAsync(
+                archive,
+                stream => Restoring.SelfBackup.Archive.OpenAsync(stream, plain, passphrase, cancellation),
+                cancellation
+            );
+            plain.Position = 0;
+            return (await Restoring.SelfBackup.Archive.ReadManifestAsync(plain, cancellation)).StateDirectory
+                == config.StateDirectory;
+        }
+        catch (EncryptionException)
+        {
+            return false;
+        }
+    }
 
     // A machine of the same name may have written its own within this very second.
     private static async ValueTask<DateTimeOffset> FreeMomentAsync(

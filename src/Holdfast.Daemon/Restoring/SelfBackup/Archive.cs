@@ -74,9 +74,7 @@ internal static class Archive
         await using var file = File.OpenRead(plain);
         await using var packed = new GZipStream(file, CompressionMode.Decompress);
         await using var tar = new TarReader(packed);
-        if (await tar.GetNextEntryAsync(copyData: false, cancellation) is not { Name: ManifestName, DataStream: { } stream }) throw new EncryptionException("the archive has no manifest");
-        var manifest = await JsonSerializer.DeserializeAsync(stream, ManifestJson.Default.Manifest, cancellation) ?? throw new EncryptionException("the archive has no manifest");
-        if (manifest.Version > Manifest.Newest) throw new EncryptionException($"manifest version {manifest.Version} is not supported (latest: {Manifest.Newest}); use a newer Holdfast");
+        var manifest = await ReadManifestAsync(tar, cancellation);
         foreach (var own in manifest.Files)
         {
             if (await tar.GetNextEntryAsync(copyData: false, cancellation) is not { } entry || entry.Name != own.Name) throw new EncryptionException($"the archive lacks {own.Path}");
@@ -84,6 +82,22 @@ internal static class Archive
             if (entry.DataStream is { } content) await content.CopyToAsync(target, cancellation);
         }
         return manifest;
+    }
+
+    /// <summary>Reads only the manifest of what was decrypted.</summary>
+    /// <exception cref="EncryptionException">It has none, or a newer one.</exception>
+    public static async Task<Manifest> ReadManifestAsync(Stream plain, CancellationToken cancellation)
+    {
+        await using var packed = new GZipStream(plain, CompressionMode.Decompress, leaveOpen: true);
+        await using var tar = new TarReader(packed);
+        return await ReadManifestAsync(tar, cancellation);
+    }
+
+    private static async Task<Manifest> ReadManifestAsync(TarReader tar, CancellationToken cancellation)
+    {
+        if (await tar.GetNextEntryAsync(copyData: false, cancellation) is not { Name: ManifestName, DataStream: { } stream }) throw new EncryptionException("the archive has no manifest");
+        var manifest = await JsonSerializer.DeserializeAsync(stream, ManifestJson.Default.Manifest, cancellation) ?? throw new EncryptionException("the archive has no manifest");
+        return manifest.Version > Manifest.Newest ? throw new EncryptionException($"manifest version {manifest.Version} is not supported (latest: {Manifest.Newest}); use a newer Holdfast") : manifest;
     }
 
     private static FileStream New(string path)
