@@ -233,7 +233,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var isCopiedAgain = !replaces && sameTime && HasOtherLinks(change) && MetadataDiff.OfFile(change, common) != MetadataParts.None;
         var trustsTime = rules.Check == CheckRule.Quick && (!rules.ComparesAdopted || isCopiedAgain) && !change.IsDestinationRead && !mayBeRecorded;
 
-        if (change.IsCopyCutShort) Touching(OperationKind.Replace, change, "the copy was cut short", sink);
+        if (change.IsCopyCutShort) Touching(OperationKind.Replace, change, "the copy was cut short, or is damaged", sink);
         // A damaged compressed file cannot even be compared.
         else if (change.Baseline is { IsDamaged: true } && (replaces || rules.IsArchive)) Touching(OperationKind.Replace, change, "the copy is damaged", sink);
         else if (replaces && change.HardLinks == HardLinkState.Separated)

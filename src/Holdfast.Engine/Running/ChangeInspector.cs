@@ -103,7 +103,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     private async ValueTask<(Change Change, long Bytes)> ReadAsync(Change change, CancellationToken cancellation)
     {
         var bytes = 0L;
-        if (await IsCutShortAsync(change, cancellation))
+        if (await IsCutShortAsync(change, cancellation) || await FailsAuthenticationAsync(change, cancellation))
         {
             var damaged = change.Baseline! with { VerifiedAt = -time.GetUtcNow().ToUnixTimeSeconds() };
             return (change with { IsCopyCutShort = true, Baseline = damaged }, bytes);
@@ -184,6 +184,19 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         }
         // An encrypted or compressed copy without its end cannot be read.
         catch (StoreException e) when (e is not PreconditionFailedException && e.Fault == StoreFault.Other) { return true; }
+    }
+
+    // Nobody edits an encrypted copy, whatever its time says.
+    private async ValueTask<bool> FailsAuthenticationAsync(Change change, CancellationToken cancellation)
+    {
+        if (!request.KeepsVersions || request.Destination.GetCapability<IEncryptedStore>() is null) return false;
+        if (change is not { SourceState: SideState.Same, DestinationState: SideState.Content, Destination.IsFile: true, Baseline: { IsDamaged: false, Hash: { } recorded } }) return false;
+        try
+        {
+            await ContentComparer.HashAsync(request.Destination, change.Destination, recorded.Kind, request.Progress, cancellation);
+            return false;
+        }
+        catch (StoreException e) when (e.IsDamage) { return true; }
     }
 
     // Damage to a compressed or encrypted copy is an error when it is read. A copy that is known to be damaged is copied again all the same.

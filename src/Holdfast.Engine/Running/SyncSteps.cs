@@ -27,6 +27,7 @@ internal sealed class SyncSteps(
     private RunRecord _run = lifecycle.Run;
     private LateFiles? _late;
     private bool _isStreaming;
+    private TreePath? _failedBefore;
     private StreamedNames? _streamed;
     private MovingEntries _moving = new();
 
@@ -110,10 +111,11 @@ internal sealed class SyncSteps(
     public async Task<HeldPlan> LoadPlanAsync(CancellationToken cancellation)
     {
         // What the run could not do before it was approved is planned again by the next one.
-        _run = _run with
-        {
-            Tally = _run.Tally with { Failed = 0, Changed = 0, Skipped = 0 },
-        };
+        _failedBefore = await state.Views.OperationsAsync(new(_run.Id, OutcomeKind.Failed, null, 0, 1), cancellation)
+            is [var failed]
+            ? failed.Operation.Path
+            : null;
+        _run = _run with { Tally = _run.Tally with { Failed = 0, Changed = 0, Skipped = 0 } };
         var plan = new StoredPlan(state, request, pair);
         if (request.Source is not null)
             await plan.FinishDirectoriesAsync(cancellation);
@@ -577,6 +579,13 @@ internal sealed class SyncSteps(
         run = run with { HasOtherFaults = unsaved is not null || unlisted > 0 || undone > (run.Failing?.Count ?? 0) };
         if (unsaved is not null)
             return run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
+        if (_failedBefore is { } example)
+            return run.Incomplete(
+                RunResults.Join(
+                    run.Message,
+                    $"files such as {example} failed before the approval; the next run tries them again"
+                )!
+            );
         return isBackup && run.Blocked > 0
             ? run.Incomplete(
                 $"{HumanFormat.Of(run.Blocked, "entry", "entries")} cannot be stored; see: holdfast findings"

@@ -35,7 +35,7 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         if (overwritten is null && vanished is null)
             return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
         var text = RunResults.Join(
-            overwritten is null ? null : $"{overwritten.Text}; everything is saved, and earlier versions are kept until this is approved",
+            overwritten is null ? null : $"{overwritten.Text}; {(run.Tally.Failed > 0 ? "" : "everything is saved, and ")}earlier versions are kept until this is approved",
             vanished is null ? null : Describe(vanished),
             open?.Message);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);

@@ -363,6 +363,23 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task An_encrypted_copy_that_something_else_wrote_to_is_copied_again()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("backup.key"));
+        _stage.Configure("keep: { days: 10 }", store: "encrypt: { key: \"file:backup.key\" }");
+        _stage.Write("data/f", "content");
+        await _stage.DayAsync();
+        var copy = Directory.GetFiles(_stage.Place("one")).Single(file => new FileInfo(file).Length > 0);
+        Damage(copy);
+        File.SetLastWriteTimeUtc(copy, File.GetLastWriteTimeUtc(copy).AddHours(1));
+
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:f", "--to", "./back");
+        Assert.Equal("content", _stage.Read("back/f"));
+    }
+
+    [Fact]
     public async Task A_damaged_copy_that_cannot_be_decrypted_is_copied_again()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("backup.key"));

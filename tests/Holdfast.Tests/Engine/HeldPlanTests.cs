@@ -308,6 +308,28 @@ public sealed class HeldPlanTests
 
     [Fact]
     [Trait("row", "N2")]
+    public async Task An_approval_does_not_make_a_success_of_a_run_whose_files_failed()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a = one\nb = two");
+        var complete = await BackUpAsync(lab, null);
+        await DeleteAsync(lab, "a");
+        await lab.BuildAsync(lab.Source, "a = encrypted!\nnew = unreadable");
+        await using var source = new FaultyStore(lab.Source);
+        source.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("new"));
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var request = lab.Request(new MirrorRules { IsBackup = true }, AnyOverwriteAsks);
+        var asked = await lab.Engine.RunAsync(request with { KeepsVersions = true, Source = source }, Cancellation);
+
+        var approved = await ApproveAsync(lab, asked);
+
+        Assert.DoesNotContain("everything is saved", asked.Message, StringComparison.Ordinal);
+        Assert.Equal(RunState.Partial, approved.State);
+        Assert.Equal(complete.Started, (await lab.State.Runs.PastAsync("mirror", "destination", Cancellation)).LastSuccess?.Clock);
+    }
+
+    [Fact]
+    [Trait("row", "N2")]
     public async Task Files_that_need_the_room_of_recent_trash_wait_and_others_are_saved()
     {
         await using var lab = new EngineFixture(room: 100 * 1024);
@@ -327,7 +349,8 @@ public sealed class HeldPlanTests
         Assert.Equal(["Create:large"], await WaitingAsync(lab, asked));
 
         var approved = await lab.Engine.ApplyPlanAsync(request with { Run = asked, MayEmptyRecent = true }, Cancellation);
-        Assert.Equal((RunState.Succeeded, "deleted the trash of 1 run (61 kB) to make room"), (approved.State, approved.Message));
+        Assert.Equal(RunState.Partial, approved.State);
+        Assert.StartsWith("deleted the trash of 1 run (61 kB) to make room; files such as huge failed", approved.Message, StringComparison.Ordinal);
         Assert.Equal(RunReasons.None, approved.Reasons);
         Assert.Equal("keep large notes", await NamesAsync(lab));
     }
