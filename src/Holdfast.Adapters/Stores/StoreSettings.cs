@@ -58,6 +58,9 @@ public sealed record StoreSettings
     /// <summary>Whether a <c>.holdfast</c> of any owner and mode is read, because the user has named the store as a backup.</summary>
     public bool ReadsForeign { get; init; }
 
+    /// <summary>Whether a <c>.holdfast</c> that no user can change counts as our own from now on, because its backup is to be continued.</summary>
+    public bool AdoptsCopy { get; init; }
+
     /// <summary>Whether runs write to it, although it may only be read now.</summary>
     public bool IsDestination { get; init; }
 

@@ -171,7 +171,7 @@ internal sealed class RecoveryApi(ApiContext parts)
     {
         try
         {
-            return await parts.Services.Stores.ForTest(config).OpenAsync(store.Name, null, false, cancellation);
+            return await parts.Services.Stores.ForRecovery(config).OpenAsync(store.Name, null, false, cancellation);
         }
         catch (EncryptionMismatchException e)
         {

@@ -21,6 +21,7 @@ internal sealed class LocalKind() : StoreKind("local", "a directory or disk of t
             IsSource = settings.IsSource,
             SavesInnerStore = settings.SavesInnerStore,
             ReadsForeign = settings.ReadsForeign,
+            AdoptsCopy = settings.AdoptsCopy,
             IsDestination = settings.IsDestination,
             IsPlainSource = settings.IsPlainSource,
             KeepsOwnAccess = settings.KeepsOwnAccess,

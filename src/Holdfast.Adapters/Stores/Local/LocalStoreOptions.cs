@@ -22,6 +22,9 @@ public sealed record LocalStoreOptions
     /// <summary>See <see cref="StoreSettings.ReadsForeign"/>.</summary>
     public bool ReadsForeign { get; init; }
 
+    /// <summary>See <see cref="StoreSettings.AdoptsCopy"/>.</summary>
+    public bool AdoptsCopy { get; init; }
+
     /// <summary>See <see cref="StoreSettings.IsPlainSource"/>.</summary>
     public bool IsPlainSource { get; init; }
 

@@ -20,6 +20,8 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
     private const int Lanes = 8;
     private const int NamesInTurn = 32;
     private const int OwnerOnly = Modes.O700;
+    private const int WritableByOthers = (int)(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
+    private const int FirstLogin = 1000;
     private readonly Lock _lock = new();
     private readonly byte[] _instance = Encoding.ASCII.GetBytes(options.NewId().ToString("N", CultureInfo.InvariantCulture));
     private Descriptor? _self;
@@ -313,6 +315,12 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
             // Inode numbers are reused, but not together with the same birth time.
             var identity = isLasting && (stat.Mask & StatXFlags.BirthTime) != 0 ? string.Create(CultureInfo.InvariantCulture, $"{stat.Inode}-{stat.Born.Total}") : null;
             if (problem is null && identity is not null && options.Writable) options.OwnDirectories?.Add(identity);
+            // A copy by root, or the disk of a machine whose service had another number. No user can have changed it.
+            if (options.AdoptsCopy && identity is not null && (stat.Mode & WritableByOthers) == 0 && (stat.Uid < FirstLogin || stat.Uid == root.Calls.GetEuid()))
+            {
+                options.OwnDirectories?.Add(identity);
+                if (name.SequenceEqual(TreeNames.Own)) AdoptFolders(descriptor);
+            }
             if (problem is not null && options is { ReadsForeign: true, Writable: false })
                 IsForeign |= name.SequenceEqual(TreeNames.Own);
             else if (problem is not null && (identity is null || options.OwnDirectories?.Holds(identity) != true || (options.Writable && !TakeBack(descriptor))))
@@ -324,6 +332,14 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
         {
             descriptor.Dispose();
             throw;
+        }
+    }
+
+    private void AdoptFolders(Descriptor self)
+    {
+        foreach (var name in DirectoryReader.Names(root.Calls, self, Shown))
+        {
+            if (Open(self.Number, name) is >= 0 and var number) Vetted(number, name).Dispose();
         }
     }
 

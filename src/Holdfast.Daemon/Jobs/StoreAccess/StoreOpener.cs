@@ -73,6 +73,10 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     internal StoreOpener ForTest(HoldfastConfig other) =>
         new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = Others, TriesOnce = true };
 
+    /// <summary>Opens the stores of another configuration as backups that an administrator wants to continue.</summary>
+    internal StoreOpener ForRecovery(HoldfastConfig other) =>
+        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, ExpectsMounts = ExpectsMounts, Others = Others, TriesOnce = true, Adjust = settings => (Adjust?.Invoke(settings) ?? settings) with { AdoptsCopy = true } };
+
     /// <summary>Opens the stores of another configuration in the same way.</summary>
     internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) => For(other, others ?? Others, SshConnections);
 

@@ -102,6 +102,41 @@ public sealed class RecoveryApiTests
     }
 
     [Theory]
+    [InlineData("755", true)]
+    [InlineData("775", false)]
+    public async Task A_backup_that_was_copied_without_its_modes_opens_unless_others_can_change_it(
+        string mode,
+        bool opens
+    )
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        using var client = await ConnectAsync(stage, "admin");
+        using var old = new Cli.BackupFixture("");
+        old.Write("data/f", "content");
+        await old.DayAsync();
+        foreach (
+            var directory in Directory.GetDirectories(old.Place("one/.holdfast")).Append(old.Place("one/.holdfast"))
+        )
+            File.SetUnixFileMode(directory, (UnixFileMode)Convert.ToInt32(mode, 8));
+        var draft = new StoreDraft
+        {
+            Text = $"stores: {{ usb: {{ kind: local, path: {old.Place("one")} }} }}",
+            Store = "usb",
+        };
+
+        var found = client.InspectStoreAsync(draft, Cancellation);
+
+        if (opens)
+            Assert.Equal("backup", Assert.Single((await found).Jobs).Name);
+        else
+            Assert.Contains(
+                "not 700",
+                (await Assert.ThrowsAnyAsync<ApiException>(() => found)).Message,
+                StringComparison.Ordinal
+            );
+    }
+
+    [Theory]
     [InlineData("s3://copies/a%20b/c?region=r1&endpoint=http://nas:9000")]
     [InlineData("sftp://ada@nas:2222/srv/my%23backup")]
     [InlineData("rclone://My_Box/a%20b/c")]
