@@ -98,7 +98,38 @@ internal sealed class SeriesReader(
                 : [];
             most = Math.Max(most, recorded is [var only] ? only.Files : series.Last.CountFiles());
         }
+        foreach (
+            var series in _all.Where(one => one.Last is { Own: null, HasDeletedFiles: false } && IsOfThisHost(one))
+        )
+        {
+            if (known.TryGetValue(series.Id, out var pair))
+                most = Math.Max(most, await CountFilesAsync(pair, sources, cancellation));
+        }
         return most > 0 ? (null, most) : null;
+    }
+
+    // The files of some directories in a series whose snapshots are of more than these.
+    private async Task<long> CountFilesAsync(
+        SyncPair pair,
+        IEnumerable<string> directories,
+        CancellationToken cancellation
+    )
+    {
+        var top = await state
+            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation)
+            .FirstOrDefaultAsync(cancellation);
+        if (top?.Extra?.Names?.Location is not ['/', ..] location)
+            return 0;
+        var (above, files) = ($"{location.TrimEnd('/')}/", 0L);
+        foreach (
+            var directory in directories.Where(one =>
+                one.StartsWith(above, StringComparison.Ordinal) && one.Length > above.Length
+            )
+        )
+            files += (
+                await state.Views.SizeAsync(pair, TreePath.From(directory[above.Length..].TrimEnd('/')), cancellation)
+            ).Files;
+        return files;
     }
 
     // The series that jobs of some name have on other machines, the newest first.

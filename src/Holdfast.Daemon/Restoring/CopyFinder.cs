@@ -18,6 +18,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     /// <summary>Further names that jobs of other sources save the path under.</summary>
     public IReadOnlyList<StorePath> Names { get; init; } = [];
 
+    /// <summary>Whether restic's snapshots of other directories count, where no job had saved the path yet.</summary>
+    public bool SearchesForeign { get; init; }
+
     /// <summary>Disks whose records do not tell what their store has now, because another one is connected.</summary>
     public IReadOnlyList<KnownDisk> AbsentDisks { get; init; } = [];
 
@@ -109,11 +112,25 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 }
             );
         }
+        var isSaved =
+            versions.Count > 0
+            || await current
+                .ToAsyncEnumerable()
+                .AnyAsync(
+                    async (one, token) =>
+                        await (moment ?? Moment.Latest).FindAsync(one.Record.Records, one.Record.Pair, token)
+                            is not null,
+                    cancellation
+                );
         // A store whose records were lost has a catalog of its own.
         return
         [
-            .. CopyRanking
-                .Rank(compared)
+            .. (
+                isSaved || !SearchesForeign
+                    ? []
+                    : await FindForeignAsync(own, at, moment ?? Moment.Latest, cancellation)
+            )
+                .Concat(CopyRanking.Rank(compared))
                 .Concat(versions.OrderByDescending(copy => copy.At))
                 .Concat(unknown)
                 .DistinctBy(copy => copy.Store)
@@ -170,6 +187,24 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     private IStateDb RecordsOf(string destination) =>
         Catalogs?.Stores.Contains(destination) == true ? Catalogs.State : state;
+
+    // Before the first run, restic may have saved the path in a snapshot of other directories.
+    private async Task<List<FoundCopy>> FindForeignAsync(
+        StorePath path,
+        DateTimeOffset? at,
+        Moment moment,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<FoundCopy>();
+        var stores = Names.Prepend(path).SelectMany(name => Destinations(name.Store)).Distinct(StringComparer.Ordinal);
+        foreach (var store in stores.Where(store => config.FindStore(store)?.Repository is not null))
+        {
+            if (await ForeignNames.FindAtAsync(config, RecordsOf(store), store, path, moment, cancellation) is { } name)
+                found.Add(new FoundCopy(store, at) { Name = name, HasSource = true });
+        }
+        return found;
+    }
 
     // Null if the copy does not have the path. That it did not have it at a wanted moment is a state like any other.
     private async ValueTask<CopyCandidate?> DescribeAsync(

@@ -104,8 +104,18 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     }
 
     /// <summary>A request for this copy.</summary>
-    public RestoreRequest Serve(RestoreRequest request) =>
-        (Name is { } name ? request.As(name.Path) with { Origin = name.Store } : request) with
+    /// <exception cref="RestoreException">Its tree lacks directories that the path needs to return to its place.</exception>
+    public RestoreRequest Serve(RestoreRequest request)
+    {
+        if (
+            request.KeepsPath
+            && Name is { Store: ['/', ..] } inner
+            && inner.Path.Depth < request.Path.Depth - request.Top.Depth
+        )
+            throw new RestoreException(
+                $"that snapshot of restic is of {inner.Store}, and not of the whole source; name a directory with --to"
+            );
+        return (Name is { } name ? request.As(name.Path) with { Origin = name.Store } : request) with
         {
             Store = Store,
             At = At,
@@ -113,6 +123,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
             Superseded = Superseded,
             IsServerVersion = IsServerVersion,
         };
+    }
 }
 
 /// <summary>What a copy has of a source.</summary>

@@ -115,31 +115,43 @@ internal static class SnapshotFindings
         const string Advice = "'holdfast snapshots' lists them, and --at RUN chooses one";
         var job = part.Copy.Pair.Job;
         var isOwn = part.Copy.Source == request.Origin && !Series.IsForeign(job);
-        var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
-        var later = copies
-            .Where(copy =>
-                Series.IsOfOtherProgram(copy.Pair.Job)
-                && copy.Latest > part.Copy.Latest
-                && (request.WantsLatest || !(copy.Latest > request.At))
-            )
-            .ToList();
+        var moment = request is { WantsLatest: false, At: { } at } ? new Moment(at) : Moment.Latest;
+        var then = new List<SavedPart>();
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Uuid, cancellation))
+        {
+            if (await moment.FindAsync(state, copy.Pair, cancellation) is { } found)
+                then.Add(new SavedPart(copy, found));
+        }
+        var time = then.Find(one => one.Copy.Pair.Id == part.Copy.Pair.Id)?.Found!.Snapshot.Time;
         var isOfJob = isOwn || (request.IsOfBackup && Series.IsOfJob(job));
-        var recorded = isOfJob && later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
-        if (
-            recorded is not null
-            && later.Find(copy => SeriesChoice.AreOfOneSource(copy, part.Copy) || Overlaps(copy, recorded)) is { } newer
-        )
+        var later = then.FindAll(one => Series.IsOfOtherProgram(one.Copy.Pair.Job) && one.Found!.Snapshot.Time > time);
+        var recorded = later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
+        // A series of restic ends when its machine gets another name.
+        var hasEnded = Series.IsOfOtherProgram(job) && part.Copy.Latest <= time;
+        var newer = later
+            .Where(one =>
+                (isOfJob || hasEnded)
+                && (SeriesChoice.AreOfOneSource(one.Copy, part.Copy) || Overlaps(one.Copy, recorded!))
+            )
+            .MaxBy(one => one.Found!.Snapshot.Time);
+        if (newer is not null)
+        {
+            var isMissed =
+                hasEnded
+                || (request.IsOfBackup && newer.Copy.Latest > part.Copy.Latest)
+                || await HasChangesAsync(newer, recorded!);
             return
             [
                 new Finding(
                     Note,
-                    request.IsOfBackup ? Severity.Warning : Severity.Info,
+                    isMissed ? Severity.Warning : Severity.Info,
                     request.Path,
-                    $"'{newer.Pair.Job}' has a newer snapshot of this directory",
-                    Advice
+                    $"'{newer.Copy.Pair.Job}' has a newer snapshot of this directory",
+                    $"to restore that, add: --at {newer.Found!.Snapshot.Run}"
                 ),
             ];
-        var others = copies
+        }
+        var others = then.Select(one => one.Copy)
             .Where(copy =>
                 !SeriesChoice.AreOfOneSource(copy, part.Copy) || Series.IsOfJob(copy.Pair.Job) != Series.IsOfJob(job)
             )
@@ -154,8 +166,24 @@ internal static class SnapshotFindings
             $"this is from the snapshots of '{job}'; {store.Name} also has {(jobs.Count > 0 ? $"those of {string.Join(", ", jobs)}" : "others")}";
         return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
 
+        // A job makes no snapshot while nothing changes, so a newer one of restic mostly has the same files.
+        async Task<bool> HasChangesAsync(SavedPart other, RecordedNames names)
+        {
+            var theirs = new SavedTree(state, [other]);
+            var path =
+                SeriesChoice.AreOfOneSource(other.Copy, part.Copy) && !SourceList.Is(part.Copy.Source)
+                    ? request.Path
+                    : (await RecordedNames.ReadAsync(state, theirs, cancellation)).PathOf(
+                        request.Path.IsRoot ? names.Location : names.Absolute(request.Path)
+                    ) ?? TreePath.Root;
+            var since = (time!.Value - DateTimeOffset.UnixEpoch).Ticks * 100;
+            return await theirs
+                .ReadAsync(Scope.Of([new ScopeItem(path, true)]), cancellation)
+                .AnyAsync(one => !one.Row.IsDirectory && one.Row.Source.Mtime > since, cancellation);
+        }
+
         bool Overlaps(RecordedCopy other, RecordedNames names) =>
-            (request.IsOfBackup || Series.HostOf(other.Pair.Job) == Series.HostOf(job))
+            (hasEnded || request.IsOfBackup || Series.HostOf(other.Pair.Job) == Series.HostOf(job))
             && (
                 request.Path.IsRoot && names.Places.Count > 0 ? names.Places.Values : [names.Absolute(request.Path)]
             ).Any(place =>

@@ -58,6 +58,7 @@ internal static class CopyChoice
         {
             Catalogs = catalogs,
             WantsLatest = request.WantsLatest,
+            SearchesForeign = request.Limit is null,
             Names = services.Names.Around(new StorePath(store, request.Path)),
             AbsentDisks = await services.AbsentDisksAsync(store, cancellation),
         };

@@ -16,6 +16,8 @@ internal static class ListHandler
         var state = catalogs?.State ?? call.Services.State;
         var names = call.Services.Names.Around(where);
         where = call.Recorded(await SnapshotNames.ChooseAsync(state, names, call.Option("at"), cancellation));
+        if (call.Option("at") is { } time && !SnapshotNames.IsName(time))
+            where = await ForeignNames.FindBeforeRunsAsync(call.Services.Config, state, where, new Moment(SnapshotNames.ParseTime(time)), cancellation) ?? where;
         var at = call.Option("at") is { } text ? await SnapshotsHandler.FindMomentAsync(call, state, where.Store, text, cancellation) : Moment.Latest;
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
         // An archive job has one source, which a backup can have in a list.

@@ -52,6 +52,11 @@ internal static class RestoreHandler
             if (call.Services.Config.FindStore(from) is null) throw new UsageException($"restore: --from: unknown store '{from}'");
             var (finder, own) = (new CopyFinder(services.Config, services.State), new StorePath(request.Store, request.Path));
             var name = services.Names.Around(own).FirstOrDefault(one => finder.Destinations(one.Store).Contains(from), own);
+            if (request.Moment is { Snapshot.Job: var job } moment && Series.IsOfOtherProgram(job))
+            {
+                await using var catalogs = await services.CatalogsOfAsync(from, cancellation);
+                name = await ForeignNames.FindAtAsync(services.Config, catalogs?.State ?? services.State, from, own, moment, cancellation) ?? name;
+            }
             var copy = new FoundCopy(from, request.At) { Name = name };
             if (to is null) return await CopyChoice.ToOriginAsync(call, request, [name == own ? copy with { Name = null } : copy], cancellation);
             request = copy.Serve(request);
@@ -137,9 +142,10 @@ internal static class RestoreHandler
         if (request.Store is null || (text is null && !request.IsExact && (!call.Has("backup") || call.Has("everything")))) return (request, from);
         var store = from ?? request.Store;
         await using var catalogs = await call.Services.CatalogsOfAsync(store, cancellation);
+        var foreign = text is null or SnapshotNames.Last ? [] : await ForeignNames.FindAsync(call.Services.Config, catalogs?.State ?? call.Services.State, new StorePath(request.Store, request.Path), cancellation);
         var names = new SnapshotNames(catalogs?.State ?? call.Services.State, store)
         {
-            Others = call.Services.Names.Around(new StorePath(store, request.Path)).Select(name => name.Store),
+            Others = call.Services.Names.Around(new StorePath(store, request.Path)).Concat(foreign.Where(_ => from is null).Select(one => one.Name)).Select(name => name.Store),
         };
         if (text is null && !request.IsExact && await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(cancellation) is not { Snapshot.IsDoubtful: false })
         {
@@ -148,6 +154,9 @@ internal static class RestoreHandler
             return (request, from);
         }
         var found = await names.FindAsync(text ?? SnapshotNames.Last, cancellation);
+        if (foreign.Exists(one => one.Name.Store == found.Copy.Source)
+            && await ForeignNames.FindAtAsync(call.Services.Config, catalogs?.State ?? call.Services.State, found.Copy.Destination, new StorePath(request.Store, request.Path), found.Moment, cancellation) is null)
+            throw new RestoreException($"snapshot {text} has only a part of that: {found.Copy.Source}. Name such a part, or restore the snapshot elsewhere: holdfast restore {found.Copy.Destination}:. --at {text} --to DIR");
         // Of several backups, the one at hand may be months old.
         if (call.Has("backup") && text is null or SnapshotNames.Last && !Series.IsRepository(found.Copy.Pair.DestinationUuid))
             await call.Sink.OutputAsync($"The last snapshot of this backup is of {found.Snapshot.Time:yyyy-MM-dd HH:mm:ss zzz}", cancellation);

@@ -89,8 +89,8 @@ internal sealed class RecordEditor(
                     .AnyAsync(one => one.IsFile, cancellation);
     }
 
-    /// <summary>Applies the plan of a purge, if the store still has exactly what it lists.</summary>
-    /// <exception cref="JobException">It has not.</exception>
+    /// <summary>Applies the plan of a purge, if the store has nothing of its path but what it lists.</summary>
+    /// <exception cref="JobException">It has more.</exception>
     public async Task<RunRecord> ApplyPurgeAsync(RunRecord run, CancellationToken cancellation)
     {
         await using var held = await OpenAsync(run.Destination, run.DestinationUuid, cancellation);
@@ -102,23 +102,32 @@ internal sealed class RecordEditor(
         return await lifecycle.RunAsync(() => PurgeAsync(lifecycle.Run, store, cancellation), cancellation);
     }
 
+    private static string Line(Operation operation) => PlanDigest.Of([operation with { Seq = 0 }]);
+
     private async Task<RunRecord> PurgeAsync(RunRecord run, IStore store, CancellationToken cancellation)
     {
         var path = (await state.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(cancellation))
             ?.Operation
             .Path;
-        using var digest = new PlanDigest();
         var plan = path is null
             ? null
             : await PurgePlan.ReadAsync(config, state, store, path.Value, run.Source, cancellation);
-        foreach (var operation in plan?.Operations ?? [])
-            digest.Add(operation);
-        if (digest.Finish() != run.PlanDigest)
+        // Another plan of the same purge may have done a part of this one.
+        var approved = await state
+            .Runs.OutcomesAsync(run.Id, cancellation)
+            .Select(one => Line(one.Operation))
+            .ToHashSetAsync(null, cancellation);
+        if (
+            plan is null
+            || (
+                PlanDigest.Of(plan.Operations) != run.PlanDigest && !plan.Operations.Select(Line).All(approved.Contains)
+            )
+        )
             throw new JobException(
                 $"{run.Destination}: {path} has changed since the plan of run {run.Id}; nothing was deleted. Run 'holdfast purge' again"
             );
         await new Deleter(state, store, new JobConfig { Name = Purge, Kind = JobKind.Backup }).PurgeAsync(
-            plan!,
+            plan,
             time,
             cancellation
         );
@@ -134,7 +143,7 @@ internal sealed class RecordEditor(
         {
             State = RunState.Succeeded,
             Tally = run.Tally with { Done = run.Tally.Removes },
-            Message = PendingPurges.Describe(plan!.Elsewhere),
+            Message = PendingPurges.Describe(plan.Elsewhere),
         };
         await new PendingPurges(state, run.Destination, time).UpdateAsync(plan.Elsewhere, CancellationToken.None);
         try

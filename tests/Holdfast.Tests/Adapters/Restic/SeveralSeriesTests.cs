@@ -219,12 +219,133 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Equal(["thesis=old"], Stage.Tree("back"));
     }
 
+    [Theory]
+    [InlineData("2023-01-01", "data:d/f", "f=alone")]
+    [InlineData("2024-06-01", "data:d/f", "f=with two")]
+    [InlineData("2024-06-01", "data:d", "d/f=with two")]
+    [InlineData("2024-06-01", "data:.", "d/f=with two")]
+    [InlineData("2025-06-01", "data:d/f", "f=with all")]
+    public async Task A_time_before_the_first_run_gives_the_last_snapshot_of_restic_that_has_the_path(
+        string time,
+        string path,
+        string expected
+    )
+    {
+        Stage.Write("two/g", "of two");
+        Stage.Write("data/d/f", "alone");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data"));
+        Stage.Write("data/d/f", "with two");
+        await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", "data", "two");
+        Stage.Write("data/d/f", "with all");
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 10:00:00", Stage.Place("data"), "/etc/passwd");
+        Stage.Write("data/d/f", "of today");
+        await RunAsync("backup");
+
+        await _repository.RunAsync("restore", path, "--at", time, "--to", "./back");
+        await _repository.RunAsync("restore", path, "--at", time, "--force");
+        var listed = await _repository.RunAsync("ls", "data:d", "--at", time);
+
+        Assert.Equal([expected], Stage.Tree("back"));
+        Assert.Contains($"{expected.Split('=')[1].Length} B", listed, StringComparison.Ordinal);
+        Assert.Equal(expected.Split('=')[1], File.ReadAllText(Stage.Place("data/d/f")));
+    }
+
+    [Fact]
+    public async Task A_later_snapshot_under_another_host_name_is_named()
+    {
+        Stage.Write("data/f", "old");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data"));
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            "2024-01-01 10:00:00",
+            "--host",
+            "renamed",
+            Stage.Place("data")
+        );
+
+        await WithBackupAsync("restore", "--at", "2023-01-01", "--to", "./before");
+        var told = await Stage.RunAsync(
+            ExitCode.Failed,
+            "restore",
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--at",
+            "2025-01-01",
+            "--to",
+            "./back"
+        );
+
+        Assert.Equal(["f=old"], Stage.Tree("before"));
+        Assert.Contains("restic@renamed", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restore_of_a_time_fails_if_restic_had_saved_later_work(bool hasWork)
+    {
+        var start = Stage.Time.GetUtcNow();
+        Stage.Write("data/f", "old");
+        File.SetLastWriteTimeUtc(Stage.Place("data/f"), start.UtcDateTime.AddDays(-1));
+        await RunAsync("backup");
+        Stage.Write("data/g", "only restic has it");
+        File.SetLastWriteTimeUtc(Stage.Place("data/g"), start.UtcDateTime.AddHours(hasWork ? 1 : -1));
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            FormattableString.Invariant($"{start.AddHours(2).ToLocalTime():yyyy-MM-dd HH:mm:ss}"),
+            Stage.Place("data")
+        );
+        Stage.Time.Advance(TimeSpan.FromHours(4));
+        await RunAsync("backup");
+
+        var told = await Stage.RunAsync(
+            hasWork ? ExitCode.Failed : ExitCode.Done,
+            "restore",
+            "data:.",
+            "--at",
+            $"{start.AddHours(3):O}",
+            "--to",
+            "./back"
+        );
+
+        Assert.Contains("has a newer snapshot of this directory", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_id_of_a_snapshot_of_restic_serves_only_for_paths_that_it_has_whole()
+    {
+        Stage.Write("data/f", "of the top");
+        Stage.Write("data/sub/f", "saved by restic");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data/sub"));
+        var id = Path.GetFileName(Directory.GetFiles(Stage.Place("one/snapshots")).Single())[..8];
+        Stage.Write("data/sub/f", "spoilt");
+        await RunAsync("backup");
+
+        var (code, told) = await Stage.TryAsync("restore", "data:.", "--at", id, "--exact");
+        var (_, inPlace) = await Stage.TryAsync("restore", "data:sub/f", "--at", id, "--force");
+        await _repository.RunAsync("restore", "data:sub/f", "--at", id, "--to", "./back");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("only a part", told, StringComparison.Ordinal);
+        Assert.Contains("name a directory with --to", inPlace, StringComparison.Ordinal);
+        Assert.Equal(["f=of the top", "sub/f=spoilt"], Stage.Tree("data"));
+        Assert.Equal(["f=saved by restic"], Stage.Tree("back"));
+    }
+
     [Fact]
     public async Task A_purge_reaches_what_restic_saved_by_relative_paths()
     {
         Stage.Write("data/secret", "old");
         Stage.Write("two/g", "of two");
         await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"));
         await _repository.ResticAsync("backup", "data", "two");
         Stage.Write("data/secret", "a later one");
         await RunAsync("backup");

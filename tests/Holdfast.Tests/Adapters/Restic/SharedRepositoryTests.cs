@@ -224,13 +224,17 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.Equal(saved, Stage.Tree("data"));
     }
 
-    [Fact]
-    public async Task The_first_run_asks_if_the_source_lacks_most_files_that_restic_has_saved()
+    [Theory]
+    [InlineData("data")]
+    [InlineData("data two")]
+    [InlineData("")]
+    public async Task The_first_run_asks_if_the_source_lacks_most_files_that_restic_has_saved(string paths)
     {
         for (var i = 0; i < 200; i++)
             Stage.Write($"data/files/{i}", $"{i}");
         await _repository.ResticAsync("init");
-        await _repository.ResticAsync("backup", _repository.Place("data"));
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync(["backup", .. paths.Split(' ').Select(_repository.Place)]);
         Directory.Delete(_repository.Place("data/files"), true);
         Stage.Write("data/.bashrc", "new");
 
