@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Holdfast.Adapters.Environments;
 using Holdfast.Adapters.Files;
@@ -19,6 +20,7 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>The name of the directory of a scratch server, in which each <c>?</c> is a random character.</summary>
     public const string ScratchName = "holdfast-drill.??????";
 
+    private const string MarkerPrefix = "holdfast_loading_";
     private const int HeaderLength = 64 << 10;
     private static readonly string[] Sockets = ["/run/docker.sock", "/run/podman/podman.sock"];
     private bool _isListed;
@@ -52,11 +54,42 @@ public abstract class DatabaseServer : DumpSource
     /// <param name="manifest">What the dump has.</param>
     /// <param name="dump">Opens it, for each attempt.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    public abstract Task LoadAsync(
+    public async Task LoadAsync(
         DumpManifest manifest,
         Func<ValueTask<IContentReader>> dump,
         CancellationToken cancellation
-    );
+    )
+    {
+        var (database, marker) = (manifest.Database!, MarkerOf(manifest.Database!));
+        var wasFilled = await MayHaveContentAsync(database, cancellation);
+        var isMarked = await TryAsync(CreationOf(marker), cancellation);
+        try
+        {
+            await ReplaceAsync(manifest, dump, cancellation);
+        }
+        catch when (isMarked)
+        {
+            // The former database is back, unless there was none.
+            if (wasFilled || !await MayHaveContentAsync(database, CancellationToken.None))
+                await TryAsync($"drop database {marker};", CancellationToken.None);
+            throw;
+        }
+        await TryAsync($"drop database if exists {marker};", CancellationToken.None);
+
+        // An account that may create only its own database loads without a marker.
+        async Task<bool> TryAsync(string sql, CancellationToken token)
+        {
+            try
+            {
+                await QueryAsync(null, sql, token);
+                return true;
+            }
+            catch (ProgramException)
+            {
+                return false;
+            }
+        }
+    }
 
     /// <summary>Creates the roles of a dump that the server lacks. Existing ones keep their passwords.</summary>
     public abstract Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation);
@@ -132,6 +165,17 @@ public abstract class DatabaseServer : DumpSource
     internal override async Task<IReadOnlyDictionary<string, long>> ListAsync(CancellationToken cancellation)
     {
         var (databases, gaps) = await SurveyAsync(cancellation);
+        gaps.AddRange(
+            databases
+                .Keys.Where(database => databases.ContainsKey(MarkerOf(database)))
+                .Select(database => new DumpGap(
+                    DumpManifest.FileOf(database),
+                    "a load of this database is running, or did not end",
+                    $"repeat the load with --force, or drop the empty database {MarkerOf(database)} if it is complete",
+                    HasRest: false
+                ))
+        );
+        databases = databases.Where(one => !one.Key.StartsWith(MarkerPrefix, StringComparison.Ordinal)).ToDictionary();
         Gaps = gaps.GroupBy(gap => gap.File)
             .ToDictionary(
                 same => same.Key,
@@ -160,7 +204,7 @@ public abstract class DatabaseServer : DumpSource
     {
         try
         {
-            return await IsFilledAsync(database, cancellation);
+            return await HasContentAsync(database, cancellation);
         }
         catch (ProgramException)
         {
@@ -188,14 +232,24 @@ public abstract class DatabaseServer : DumpSource
         return (program, check);
     }
 
+    // An empty database of this name outlasts a load that is killed, so that half a database is not saved.
+    private static string MarkerOf(string database) =>
+        MarkerPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(database)))[..16];
+
+    /// <summary>The statement that creates an empty database.</summary>
+    private protected virtual string CreationOf(string database) => $"create database {database};";
+
+    /// <summary>Does the work of <see cref="LoadAsync"/>.</summary>
+    private protected abstract Task ReplaceAsync(
+        DumpManifest manifest,
+        Func<ValueTask<IContentReader>> dump,
+        CancellationToken cancellation
+    );
+
     /// <summary>Finds the databases with their sizes, and what their dumps would lack.</summary>
     private protected abstract Task<(Dictionary<string, long> Databases, List<DumpGap> Gaps)> SurveyAsync(
         CancellationToken cancellation
     );
-
-    /// <summary>Whether a database that exists has anything in it.</summary>
-    private protected virtual Task<bool> IsFilledAsync(string database, CancellationToken cancellation) =>
-        HasContentAsync(database, cancellation);
 
     /// <summary>Runs queries whose rows are a word, and further words in hexadecimal.</summary>
     private protected async Task<ILookup<string, string[]>> AskAsync(string sql, CancellationToken cancellation)

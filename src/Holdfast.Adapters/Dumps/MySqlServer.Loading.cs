@@ -18,7 +18,7 @@ internal sealed partial class MySqlServer
 
     // A value takes up to twice its size in a dump, so a server can hold rows that its limit does not let in again.
     // Events would change the rows before they are counted.
-    public override async Task LoadAsync(
+    private protected override async Task ReplaceAsync(
         DumpManifest manifest,
         Func<ValueTask<IContentReader>> dump,
         CancellationToken cancellation
@@ -37,7 +37,7 @@ internal sealed partial class MySqlServer
         {
             await SetAsync($"{1 << 30}", "OFF", cancellation);
             if (await HasContentAsync(manifest.Database!, cancellation))
-                await ReplaceAsync(manifest, dump, cancellation);
+                await SwapAsync(manifest, dump, cancellation);
             else
             {
                 // What is loaded before an error stays: the views of two databases can need each other's tables.
@@ -105,7 +105,7 @@ internal sealed partial class MySqlServer
             ? $"rename table {moves};"
             : "";
 
-    private async Task ReplaceAsync(
+    private async Task SwapAsync(
         DumpManifest manifest,
         Func<ValueTask<IContentReader>> dump,
         CancellationToken cancellation

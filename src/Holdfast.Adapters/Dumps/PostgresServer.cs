@@ -61,10 +61,10 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         );
 
     public override async Task<bool> HasContentAsync(string database, CancellationToken cancellation) =>
-        await ExistsAsync(database, cancellation) && await IsFilledAsync(database, cancellation);
+        await ExistsAsync(database, cancellation) && await QueryAsync(database, $"{Content};", cancellation) is [_, ..];
 
     // CREATE DATABASE cannot be part of a transaction, so the former database waits under another name.
-    public override async Task LoadAsync(
+    private protected override async Task ReplaceAsync(
         DumpManifest manifest,
         Func<ValueTask<IContentReader>> dump,
         CancellationToken cancellation
@@ -73,7 +73,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var database = manifest.Database!;
         if (database == Maintenance)
         {
-            await new PostgresServer(Options, password) { Maintenance = "postgres" }.LoadAsync(
+            await new PostgresServer(Options, password) { Maintenance = "postgres" }.ReplaceAsync(
                 manifest,
                 dump,
                 cancellation
@@ -83,6 +83,16 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var former = $"holdfast_replaced_{Options.NewId():N}";
         var exists = await ExistsAsync(database, cancellation);
         var wasFilled = exists && await MayHaveContentAsync(database, cancellation);
+        // Both belong to the former database, and their other ends would not learn that it is gone.
+        var name = Text(database);
+        var replication = $"""
+            select 'the replication slot ' || slot_name from pg_replication_slots where database = {name};
+            select 'the subscription ' || subname from pg_subscription join pg_database d on d.oid = subdbid where datname = {name};
+            """;
+        if (await QueryAsync(null, replication, cancellation) is [_, ..] parts)
+            throw new ProgramException(
+                $"it is unchanged, because it has {string.Join(" and ", parts)}; drop that first"
+            );
         if (exists)
             await QueryAsync(
                 null,
@@ -193,9 +203,6 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         return (databases, gaps);
     }
 
-    private protected override async Task<bool> IsFilledAsync(string database, CancellationToken cancellation) =>
-        (await QueryAsync(database, $"{Content};", cancellation)).Length > 0;
-
     // A dump sets the options of its database before it fills it.
     // It also creates event triggers before it refreshes views. As on a replica, they must not fire.
     private protected override async Task<StreamingProgram> StartLoaderAsync(CancellationToken cancellation)
@@ -204,6 +211,8 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var replica = isSuperuser ? " -c session_replication_role=replica" : "";
         return await RunAsync(Psql, null, cancellation, $"-c default_transaction_read_only=off -c role=none{replica}");
     }
+
+    private protected override string CreationOf(string database) => $"create database {database} template template0;";
 
     private protected override DatabaseServer At(string directory) =>
         new PostgresServer(

@@ -249,7 +249,7 @@ public sealed class DumpTests : IDisposable
 
     [Fact]
     [Trait("lane", "slow")]
-    public async Task A_table_keeps_its_engine_and_keys_between_databases_and_kept_accounts_are_named()
+    public async Task A_load_needs_the_engines_of_its_tables_and_what_it_leaves_half_is_not_saved()
     {
         var server = StartMariaDb();
         MariaDb(
@@ -264,11 +264,16 @@ public sealed class DumpTests : IDisposable
         Shell("mkdir -m 700 \"$1/data/lost+found\"", server);
         Configure($"kind: mysql, host: {server}/socket");
         await RunAsync(true, "run", "j");
-        MariaDb(server, "drop database a; drop database b; uninstall soname 'ha_archive'");
+        MariaDb(server, "drop database a; uninstall soname 'ha_archive'");
 
         var alone = await RunAsync(false, "restore", "disk:a.sql", "--to", "db");
-        var told = await RunAsync(true, "restore", "disk:", "--to", "db", "--force");
+        var saved = File.ReadAllText(Place("disk/a.sql"));
+        var half = await RunAsync(false, "run", "j");
+        Assert.Equal(saved, File.ReadAllText(Place("disk/a.sql")));
+        var told = await RunAsync(true, "restore", "disk:", "--at", "1", "--to", "db", "--force");
+        await RunAsync(true, "run", "j");
 
+        Assert.Contains("a load of this database is running, or did not end", half, StringComparison.Ordinal);
         Assert.Contains("keep their passwords and privileges: 'app'@'localhost'.", told, StringComparison.Ordinal);
         Assert.Contains("ARCHIVE", alone, StringComparison.Ordinal);
         Assert.Contains("ENGINE=ARCHIVE", MariaDb(server, "show create table a.log"), StringComparison.Ordinal);
@@ -291,6 +296,24 @@ public sealed class DumpTests : IDisposable
 
         Assert.Contains("plenty", told, StringComparison.Ordinal);
         Assert.Equal("7", Psql(server, "postgres", "set role zoe; select x from t").Trim());
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task A_database_with_a_subscription_is_not_replaced()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create table t as select 1 x");
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "update t set x = 2");
+        Psql(server, "postgres", "create subscription s connection 'host=/none' publication p with (connect = false)");
+
+        var told = await RunAsync(false, "restore", "disk:postgres.sql", "--to", "db", "--force");
+
+        Assert.Contains("it is unchanged, because it has the subscription s", told, StringComparison.Ordinal);
+        Assert.Equal("2", Psql(server, "postgres", "select x from t").Trim());
+        await RunAsync(true, "run", "j");
     }
 
     [Theory]
