@@ -88,11 +88,12 @@ internal sealed class Heartbeats(
                 monitor.FullRuns--;
             // A run that waits for a disk, or was cancelled, has no result. The monitor notices if none follows.
             var hasResult = ended.State is not (RunState.Waiting or RunState.Cancelled);
-            var isNews =
-                begun.WasFull || ended.State != monitor.LastState || time.GetElapsedTime(monitor.LastAt) >= Pause;
+            // A hook may have left a stale dump, or a service that does not run.
+            var state = ended.Reasons.HasFlag(RunReasons.HookError) ? RunState.Failed : ended.State;
+            var isNews = begun.WasFull || state != monitor.LastState || time.GetElapsedTime(monitor.LastAt) >= Pause;
             if (hasResult && isNews)
-                (monitor.IsOwed, monitor.LastState, monitor.LastAt) = (true, ended.State, time.GetTimestamp());
-            monitor.HasFailed |= hasResult && isNews && ended.State == RunState.Failed;
+                (monitor.IsOwed, monitor.LastState, monitor.LastAt) = (true, state, time.GetTimestamp());
+            monitor.HasFailed |= hasResult && isNews && state == RunState.Failed;
             if (!monitor.IsOwed || (monitor.FullRuns > 0 && !monitor.HasFailed))
                 return;
             var (turn, hasFailed) = (++monitor.Results, monitor.HasFailed);

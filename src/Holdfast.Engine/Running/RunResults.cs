@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Running;
 
 /// <summary>Sets the result of a run in its record.</summary>
-internal static class RunResults
+public static class RunResults
 {
     /// <summary>A store is not what it was, or somebody else's: nothing was done, and nobody can approve it.</summary>
     public static RunRecord Refused(this RunRecord run, Refusal refusal) =>

@@ -7,6 +7,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Jobs.Running;
@@ -34,14 +35,18 @@ internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, Event
     }
 
     /// <summary>Calls the hooks before a run: all, or those with or without <see cref="HookConfig.Once"/>.</summary>
+    /// <returns>The errors of hooks that are not required, for the message of the run; null when there were none.</returns>
     /// <exception cref="JobException">A required hook failed.</exception>
-    public async Task BeforeAsync(JobConfig job, RunRecord run, CancellationToken cancellation, bool? once = null)
+    public async Task<string?> BeforeAsync(JobConfig job, RunRecord run, CancellationToken cancellation, bool? once = null)
     {
+        string? problems = null;
         foreach (var hook in Of("before", job.Name).Where(hook => once is null || hook.Once == once))
         {
             var result = await CallAsync(hook, OfRun("before", run), job.Name, run, cancellation);
             if (!result.Succeeded && hook.Required) throw new JobException($"required hook {hook.Name} failed: {result.Result}");
+            if (!result.Succeeded) problems = RunResults.Join(problems, $"hook {hook.Name} (before) failed: {result.Result}");
         }
+        return problems;
     }
 
     /// <summary>Calls the hooks after a run, even if it was cancelled.</summary>

@@ -14,6 +14,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
 {
     private readonly Stack<IStore> _opened = new();
     private (IStore Store, IAsyncDisposable Lock)? _locked;
+    private string? _hookErrors;
     private IDisposable? _shown;
     private RunRecord? _ended;
 
@@ -194,10 +195,10 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         }
         finally
         {
-            if (
-                hooks is not null
-                && await (Shared?.AfterAsync(hooks, Job, result) ?? hooks.AfterAsync(Job, result)) is { } problem
-            )
+            var after = hooks is null
+                ? null
+                : await (Shared?.AfterAsync(hooks, Job, result) ?? hooks.AfterAsync(Job, result));
+            if (RunResults.Join(_hookErrors, after) is { } problem)
                 result = await AddHookErrorAsync(result, problem);
             if (report is not null)
                 await report.EndAsync(result);
@@ -211,7 +212,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         {
             // Hooks may mount the stores, so they are called before the stores are opened.
             if (hooks is not null)
-                await (
+                _hookErrors = await (
                     Shared?.BeforeAsync(hooks, Job, Record, cancellation)
                     ?? hooks.BeforeAsync(Job, Record, cancellation)
                 );

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
@@ -11,15 +12,21 @@ internal sealed class SharedHooks
 {
     private readonly Lock _gate = new();
     private readonly List<RunRecord> _ended = [];
-    private Task _before = Task.CompletedTask;
+    private Task<string?> _before = Task.FromResult<string?>(null);
     private Task _after = Task.CompletedTask;
     private int _running;
 
     /// <summary>Joins the runs that are under way, or calls the hooks. Each call needs one of <see cref="AfterAsync"/>.</summary>
+    /// <returns>The errors of hooks that are not required; null for none.</returns>
     /// <exception cref="JobException">A required hook failed.</exception>
-    public async Task BeforeAsync(HookRunner hooks, JobConfig job, RunRecord run, CancellationToken cancellation)
+    public async Task<string?> BeforeAsync(
+        HookRunner hooks,
+        JobConfig job,
+        RunRecord run,
+        CancellationToken cancellation
+    )
     {
-        Task before;
+        Task<string?> before;
         lock (_gate)
         {
             if (_running++ == 0)
@@ -34,12 +41,12 @@ internal sealed class SharedHooks
         {
             throw new JobException("the hooks before the run were cancelled with the run to another destination");
         }
-        await hooks.BeforeAsync(job, run, cancellation, once: false);
+        return RunResults.Join(await before, await hooks.BeforeAsync(job, run, cancellation, once: false));
 
-        async Task CallAsync(Task earlier)
+        async Task<string?> CallAsync(Task earlier)
         {
             await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-            await hooks.BeforeAsync(job, run, cancellation, once: true);
+            return await hooks.BeforeAsync(job, run, cancellation, once: true);
         }
     }
 
@@ -48,8 +55,7 @@ internal sealed class SharedHooks
     public async Task<string?> AfterAsync(HookRunner hooks, JobConfig job, RunRecord run)
     {
         var own = await hooks.AfterAsync(job, run, once: false);
-        var shared = await LeaveAsync(hooks, job, run);
-        return own is null || shared is null ? own ?? shared : $"{own}; {shared}";
+        return RunResults.Join(own, await LeaveAsync(hooks, job, run));
     }
 
     // The hooks are told of a run that did not succeed, if there is one.

@@ -48,6 +48,13 @@ public sealed class HeartbeatsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_run_whose_hook_failed_is_no_success()
+    {
+        await ReportAsync(await RunAsync() with { Reasons = RunReasons.HookError });
+        Assert.Equal(["/id/start", "/id/fail"], _calls);
+    }
+
+    [Fact]
     public async Task The_success_of_one_destination_waits_for_the_other()
     {
         var run = await RunAsync();

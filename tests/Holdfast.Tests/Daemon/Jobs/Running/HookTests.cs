@@ -56,8 +56,9 @@ public sealed class HookTests : IAsyncDisposable
     [Fact]
     public async Task A_hook_that_is_not_required_fails_by_itself()
     {
-        await Hooks(Hook("before", "exit 7")).BeforeAsync(_config.Job, Run(), Cancellation);
-        var happened = Assert.Single(await EventsAsync());
+        var run = await RunAsync(Hooks(Hook("before", "exit 7")), run => run with { State = RunState.Succeeded, Ended = _lab.Time.GetUtcNow(), Tally = new Tally { Creates = 1 } });
+        Assert.Equal((RunState.Succeeded, "hook h (before) failed: ended with exit code 7"), (run.State, run.Message));
+        var happened = Assert.Single(await EventsAsync(), one => one.Name == EventNames.HookFailed);
         Assert.Equal((EventNames.HookFailed, "warning", 7), (happened.Name, happened.Severity, happened.Data.GetProperty("exit_code").GetInt32()));
     }
 
