@@ -79,8 +79,8 @@ internal static class MountPoints
         Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
             .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "");
 
-    // Spaces, tabs, line feeds and backslashes are written as three octal digits.
-    private static string Unescape(string place)
+    /// <summary>Decodes a path of the kernel's tables, in which spaces, tabs, line feeds and backslashes are three octal digits.</summary>
+    public static string Unescape(string place)
     {
         foreach (var escaped in (char[])[' ', '\t', '\n']) place = place.Replace($"\\{Convert.ToString(escaped, 8).PadLeft(3, '0')}", escaped.ToString(), StringComparison.Ordinal);
         return place.Replace("\\134", "\\", StringComparison.Ordinal);

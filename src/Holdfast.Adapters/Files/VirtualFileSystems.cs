@@ -36,6 +36,25 @@ internal static class VirtualFileSystems
         return devices;
     }
 
+    /// <summary>
+    /// Whether the mount on an open directory comes and goes with a container, a package or a start of the machine,
+    /// or is that directory itself, mounted on its own place.
+    /// </summary>
+    public static bool IsTransient(ISystemCalls calls, int directory) =>
+        IsTransient(Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)), Encoding.UTF8.GetString(MountPoints.PlaceOf(calls, directory)));
+
+    /// <summary>The same for a place in the text of <c>/proc/self/mountinfo</c>.</summary>
+    public static bool IsTransient(string mounts, string place)
+    {
+        var all = mounts.Split('\n').Select(line => line.Split(' ')).Where(fields => fields.Length > 7).ToList();
+        if (all.FindLast(fields => MountPoints.Unescape(fields[4]) == place) is not [_, var parent, var device, var root, var point, ..] mount) return false;
+        var type = mount[Array.IndexOf(mount, "-") + 1];
+        // Elsewhere, an overlay or memory may hold somebody's files.
+        if (IsVirtual(type, point) && (point == "/tmp" || MemoryPlaces.Append("/snap/").Any(above => point.StartsWith(above, StringComparison.Ordinal)))) return true;
+        return all.Find(fields => fields[0] == parent) is [_, _, var outerDevice, var outerRoot, var outerPoint, ..]
+            && outerDevice == device && point.Length > outerPoint.Length && root == outerRoot.TrimEnd('/') + point[outerPoint.TrimEnd('/').Length..];
+    }
+
     private static bool IsVirtual(string type, string place) =>
         Types.Contains(type) || (type == "tmpfs" && (place is "/tmp" or "/run" || MemoryPlaces.Any(above => place.StartsWith(above, StringComparison.Ordinal))));
 }

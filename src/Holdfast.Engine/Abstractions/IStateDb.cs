@@ -173,6 +173,9 @@ public sealed record KnownMount(TreePath Path, string FileSystem)
 {
     /// <summary>Ends the id of a subvolume that is part of the file system around it, and cannot be unmounted.</summary>
     public const string Nested = " nested";
+
+    /// <summary>Ends the id of a mount that comes and goes in normal operation, and takes no stored data with it.</summary>
+    public const string Transient = " transient";
 }
 
 /// <summary>A change of a baseline row.</summary>

@@ -90,7 +90,7 @@ public static class MissingMounts
                 if (cause is not null) missing.Add(new MissingMount(known.Path, cause) { IsSource = true });
                 continue;
             }
-            if (joined?.HasFailed(path) == true) continue;
+            if (joined?.HasFailed(path) == true || filters.Rules.Any(rule => rule.LeftOut == path)) continue;
             var (found, reason) = await CheckAsync(known, path);
             if (reason is not null)
                 missing.AddRange(new[] { path, known.Path }.Distinct().Select(one => new MissingMount(one, reason)));
@@ -110,6 +110,7 @@ public static class MissingMounts
             {
                 return (null, $"the file system mounted here does not answer ({e.Cause})");
             }
+            if (known.FileSystem.EndsWith(KnownMount.Transient, StringComparison.Ordinal)) return (found, null);
             var isSame = found is "" || (found is not null && IdOf(found) == IdOf(known.FileSystem));
             // Nothing is hidden below a subvolume, so files in its place are its successors, as after a restore.
             if (known.FileSystem.EndsWith(KnownMount.Nested, StringComparison.Ordinal))
@@ -129,7 +130,7 @@ public static class MissingMounts
 
     private static Scope Below(TreePath path) => Scope.Of([new ScopeItem(path, true)]);
 
-    private static string IdOf(string id) => id.Replace(KnownMount.Nested, "", StringComparison.Ordinal);
+    private static string IdOf(string id) => id.Replace(KnownMount.Nested, "", StringComparison.Ordinal).Replace(KnownMount.Transient, "", StringComparison.Ordinal);
 
     private static async ValueTask<bool> HasLostAllAsync(IStateDb state, IStore source, SyncPair pair, TreePath path, CancellationToken cancellation)
     {
