@@ -39,8 +39,8 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>How many lines of the former server's configuration files this one lacks, once the roles are loaded.</summary>
     public int OtherSettings { get; private protected set; }
 
-    /// <summary>The saved accounts that this server had already, without its built-in ones, once the roles are loaded.</summary>
-    public IReadOnlyList<string> KeptAccounts { get; private protected set; } = [];
+    /// <summary>The accounts of this server that may have other passwords or privileges than the saved ones, or were not saved, once the roles are loaded.</summary>
+    public IReadOnlyList<string> OtherAccounts { get; private protected set; } = [];
 
     private protected ServerAccess Options { get; }
 

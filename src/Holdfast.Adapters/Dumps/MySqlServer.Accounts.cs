@@ -39,22 +39,13 @@ internal sealed partial class MySqlServer
     // The grants to everybody, since MariaDB 10.11.
     private const string Public = "PUBLIC";
 
-    private static readonly string[] BuiltIn = [Public, "'root'@", "'mysql'@", "'mysql.", "'mariadb.sys'@", "''@"];
+    private static readonly string[] BuiltIn = ["'mysql.", "'mariadb.sys'@"];
 
     // A statement that fails costs nothing else, except that an account which cannot be created gets no grants.
     public override async Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation)
     {
         var lines = await ReadLinesAsync(dump, cancellation);
         var accounts = FindMissing(lines, await AccountsAsync(cancellation));
-        KeptAccounts =
-        [
-            .. accounts
-                .Where(one =>
-                    one.Creation.Count == 0
-                    && !BuiltIn.Any(start => one.Name.StartsWith(start, StringComparison.Ordinal))
-                )
-                .Select(one => one.Name),
-        ];
         var installed = await QueryAsync(
             null,
             $"select plugin_name from information_schema.plugins {All};",
@@ -98,6 +89,7 @@ internal sealed partial class MySqlServer
             foreach (var (name, grant) in accounts.SelectMany(one => one.Grants, (one, grant) => (one.Name, grant)))
                 Note(name, await TryGrantAsync(name, grant, cancellation));
         }
+        OtherAccounts = IsScratch ? [] : await FindOtherAccountsAsync(lines, cancellation);
         if (errors.Count > 0)
             throw new ProgramException($"everything was loaded except for {string.Join("; ", errors)}");
 
@@ -107,6 +99,18 @@ internal sealed partial class MySqlServer
                 errors.Add($"{name}: {error}");
             return error is not null;
         }
+    }
+
+    private async Task<List<string>> FindOtherAccountsAsync(string[] saved, CancellationToken cancellation)
+    {
+        var before = FindMissing(saved, []).ToLookup(one => one.Name, one => one.Creation.Concat(one.Grants));
+        return
+        [
+            .. from one in FindMissing((await DumpAccountsAsync(cancellation)).Split('\n'), [])
+            where !BuiltIn.Any(start => one.Name.StartsWith(start, StringComparison.Ordinal))
+            where !before[one.Name].Any(one.Creation.Concat(one.Grants).ToHashSet().SetEquals)
+            select one.Name,
+        ];
     }
 
     // All statements of new accounts. Existing ones keep their passwords and global privileges.

@@ -132,14 +132,14 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var lines = all.Where(line =>
             Role().Match(line) is not { Success: true } role || !existing.Contains(role.Groups[1].Value)
         );
-        var added = await QueryAsync(
-            null,
-            "select quote_ident(rolname) from pg_roles where oid >= 16384;",
-            cancellation
-        );
-        KeptAccounts = [.. all.Select(line => Role().Match(line).Groups[1].Value).Intersect(added)];
+        // The first superuser gets its password below, unless it has one.
+        var owners = await FindOwnerWithoutPasswordAsync(cancellation);
+        OtherAccounts =
+        [
+            .. existing.Where(role => !role.StartsWith("pg_", StringComparison.Ordinal)).Except(owners).Order(),
+        ];
         var passwords =
-            from owner in await FindOwnerWithoutPasswordAsync(cancellation)
+            from owner in owners
             from line in all.Where(line => line.StartsWith($"ALTER ROLE {owner} WITH ", StringComparison.Ordinal))
             let saved = Password().Match(line)
             where saved.Success

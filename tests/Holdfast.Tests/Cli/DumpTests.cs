@@ -265,6 +265,7 @@ public sealed class DumpTests : IDisposable
         Configure($"kind: mysql, host: {server}/socket");
         await RunAsync(true, "run", "j");
         MariaDb(server, "drop database a; uninstall soname 'ha_archive'");
+        MariaDb(server, "alter user app@localhost identified by 'other'; create user stranger@localhost");
 
         var alone = await RunAsync(false, "restore", "disk:a.sql", "--to", "db");
         var saved = File.ReadAllText(Place("disk/a.sql"));
@@ -274,7 +275,11 @@ public sealed class DumpTests : IDisposable
         await RunAsync(true, "run", "j");
 
         Assert.Contains("a load of this database is running, or did not end", half, StringComparison.Ordinal);
-        Assert.Contains("keep their passwords and privileges: 'app'@'localhost'.", told, StringComparison.Ordinal);
+        Assert.Contains(
+            "keep their passwords and privileges: 'app'@'localhost', 'stranger'@'localhost'.",
+            told,
+            StringComparison.Ordinal
+        );
         Assert.Contains("ARCHIVE", alone, StringComparison.Ordinal);
         Assert.Contains("ENGINE=ARCHIVE", MariaDb(server, "show create table a.log"), StringComparison.Ordinal);
         Assert.Contains("linked-databases", await RunAsync(null, "findings", "--json"), StringComparison.Ordinal);

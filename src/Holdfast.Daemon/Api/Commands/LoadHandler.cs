@@ -122,16 +122,16 @@ internal static class LoadHandler
                         + $"They are not applied; all are comments at the top of {DumpManifest.RolesFile}",
                     token
                 );
-            if (server.KeptAccounts.Count > 0)
+            if (server.OtherAccounts.Count > 0)
                 await call.Sink.OutputAsync(
-                    $"Note: these accounts existed in {target}, and keep their passwords and privileges: {string.Join(", ", server.KeptAccounts)}. "
+                    $"Note: these accounts of {target} may not be as on the former server, and keep their passwords and privileges: {string.Join(", ", server.OtherAccounts)}. "
                         + $"The saved ones are in {DumpManifest.RolesFile}",
                     token
                 );
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
             if (
-                failed.Count > 0
+                failed.Exists(one => one.Cause.Contains("role", StringComparison.Ordinal))
                 && server.NeedsRolesFirst
                 && dumps.TrueForAll(dump => dump.Manifest.Database is not null)
             )
