@@ -29,6 +29,7 @@ internal sealed class SeriesImport(
 
     private readonly List<Finding> _findings = [];
     private readonly List<Snapshot> _gone = [];
+    private readonly List<long> _tagged = [];
     private List<SnapshotFile> _new = [];
     private (Snapshot Recorded, SnapshotFile File)? _last;
     private long _written;
@@ -52,6 +53,8 @@ internal sealed class SeriesImport(
             {
                 known.Add(file.Id);
                 _last ??= (snapshot, file);
+                if (file.IsPinnedByTag && !snapshot.IsPinned)
+                    _tagged.Add(snapshot.Number);
             }
             else if (snapshot.Number <= written)
             {
@@ -66,7 +69,7 @@ internal sealed class SeriesImport(
         var isAppended = series.Snapshots.Take(known.Count).All(file => known.Contains(file.Id));
         var mayContinue = isAppended && !hasUnwritten && _last is not { Recorded.IsDoubtful: true };
         _beginsAnew = written is null || hasLostLast || (_new.Count > 0 && !mayContinue);
-        return _beginsAnew || _new.Count + _gone.Count > 0;
+        return _beginsAnew || _new.Count + _gone.Count + _tagged.Count > 0;
     }
 
     /// <summary>Records what <see cref="CompareAsync"/> has found.</summary>
@@ -80,6 +83,8 @@ internal sealed class SeriesImport(
             if (_last is { Recorded.Number: var number } && number > _written)
                 await state.Catalogs.SkipToAsync(pair, number, cancellation);
             await ForgetAsync(state, pair, _gone, cancellation);
+            foreach (var tagged in _tagged)
+                await state.Snapshots.PinAsync(pair, tagged, true, cancellation);
             try
             {
                 await ImportAsync(cancellation);
@@ -174,7 +179,7 @@ internal sealed class SeriesImport(
             IsDoubtful = damage is not null || file.WasCutTo(snapshot.Bytes),
             IsComplete = isComplete,
             Consistency = isComplete && file.Own is { } own ? own.Consistency : default,
-            IsPinned = file.Tags.Contains(SnapshotFile.PinnedTag),
+            IsPinned = file.Tags.Contains(SnapshotFile.PinnedTag) || file.IsPinnedByTag,
         };
         await state.Catalogs.TakeAsync(pair, store.Name, [new CatalogSnapshot(snapshot)], cancellation);
         await state.Catalogs.SkipToAsync(pair, snapshot.Number, cancellation);

@@ -51,11 +51,19 @@ internal sealed class SeriesWriter(
         var find = Series.Finder();
         foreach (var snapshot in recorded)
         {
-            if (find(snapshot) is { } file && file.Tags.Contains(SnapshotFile.PinnedTag) != snapshot.IsPinned)
+            // The tag of one that was tagged during this run is read by the next.
+            if (find(snapshot) is not { Own: { } own } file || (file.IsPinnedByTag && !snapshot.IsPinned))
+                continue;
+            if (own.IsPinned != snapshot.IsPinned || file.Tags.Contains(SnapshotFile.PinnedTag) != snapshot.IsPinned)
                 await open.Snapshots.ReplaceAsync(
                     file with
                     {
-                        Tags = With(file.Tags, SnapshotFile.PinnedTag, snapshot.IsPinned),
+                        Tags = With(
+                            [.. file.Tags.Union([SnapshotFile.OwnTag])],
+                            SnapshotFile.PinnedTag,
+                            snapshot.IsPinned
+                        ),
+                        Own = own with { IsPinned = snapshot.IsPinned },
                     },
                     cancellation
                 );
@@ -324,6 +332,7 @@ internal sealed class SeriesWriter(
             Own = new OwnFields(header, run.Kind, catalog.Name, last.Number)
             {
                 Consistency = last.Consistency,
+                IsPinned = last.IsPinned,
                 Questions = parent?.Own!.Questions ?? [],
                 Gaps = gaps.Take(MaxGaps).ToDictionary(gap => gap.First, gap => gap.Time),
             },

@@ -10,6 +10,18 @@ internal static class QuotedName
     private const string Controls = "\a\b\f\n\r\t\v\\\"";
     private const string Letters = "abfnrtv\\\"";
 
+    // What Unicode has added since version 15.0. restic escapes that, and rewrites no tree that it would write differently.
+    // csharpier-ignore
+    private static readonly (int First, int Last)[] Recent =
+    [
+        (0x897, 0x897), (0x1B4E, 0x1B4F), (0x1B7F, 0x1B7F), (0x1C89, 0x1C8A), (0x2427, 0x2429),
+        (0x2FFC, 0x2FFF), (0x31E4, 0x31EF), (0xA7CB, 0xA7CD), (0xA7DA, 0xA7DC), (0x105C0, 0x105F3),
+        (0x10D40, 0x10D8F), (0x10EC2, 0x10EFC), (0x11380, 0x113E2), (0x116D0, 0x116E3), (0x11BC0, 0x11BF9),
+        (0x11F5A, 0x11F5A), (0x13460, 0x143FA), (0x16100, 0x16139), (0x16D40, 0x16D79), (0x18CFF, 0x18CFF),
+        (0x1CC00, 0x1CEB3), (0x1E5D0, 0x1E5FF), (0x1F8B2, 0x1F8C1), (0x1FA89, 0x1FA8F), (0x1FABE, 0x1FABE),
+        (0x1FAC6, 0x1FAC6), (0x1FADC, 0x1FADF), (0x1FAE9, 0x1FAE9), (0x1FBCB, 0x1FBEF), (0x2EBF0, 0x2EE5D),
+    ];
+
     /// <summary>The text for a name, without the quotes.</summary>
     public static string Write(ReadOnlySpan<byte> name)
     {
@@ -77,6 +89,7 @@ internal static class QuotedName
         rune.Value == ' '
         || !(
             Rune.IsSeparator(rune)
+            || Array.Exists(Recent, range => range.First <= rune.Value && rune.Value <= range.Last)
             || Rune.GetUnicodeCategory(rune)
                 is UnicodeCategory.Control
                     or UnicodeCategory.Format

@@ -33,6 +33,9 @@ internal sealed record OwnFields(CatalogHeader Header, string Kind, string Serie
     /// </summary>
     public bool IsRewritten { get; init; }
 
+    /// <summary>Whether Holdfast has given it the tag of a pin. That tells the tag of a removed pin from a new one.</summary>
+    public bool IsPinned { get; init; }
+
     /// <summary>If the source is <c>/</c>, a tree that has just its node; otherwise empty.</summary>
     public byte[] Top { get; init; } = [];
 
@@ -87,6 +90,9 @@ internal sealed record SnapshotFile
     /// <summary>Whether it is no state of its source, but has files that were deleted there.</summary>
     public bool HasDeletedFiles =>
         Own is null && Paths.Count == 1 && Tags.Contains(OwnTag) && Tags.Contains(Series.Deleted);
+
+    /// <summary>Whether somebody has used restic to tag it as pinned, or to take the tag of Holdfast away.</summary>
+    public bool IsPinnedByTag => Own is { IsPinned: false } && (Tags.Contains(PinnedTag) || !Tags.Contains(OwnTag));
 
     // 'restic forget' groups snapshots by the text of their paths, and keeps the last of each group.
     // With such an ending, those of archived and deleted files are not displaced by backups of the same directory.
@@ -249,6 +255,7 @@ internal sealed record SnapshotFile
                 : Consistency.Exact,
             LacksFiles = json.GetProperty("lacks_files").GetBoolean(),
             IsRewritten = isOther || json.Find("rewritten")?.GetBoolean() == true,
+            IsPinned = json.Find("pinned")?.GetBoolean() == true,
             Top = json.GetProperty("top").GetBytesFromBase64(),
             Writer = json.Find("writer") is { } writer ? WriterRecord.Read(writer.GetBytesFromBase64()) : null,
             Questions = json.GetProperty("questions").GetBytesFromBase64(),
@@ -278,6 +285,8 @@ internal sealed record SnapshotFile
         json.WriteBoolean("lacks_files", own.LacksFiles);
         if (own.IsRewritten)
             json.WriteBoolean("rewritten", true);
+        if (own.IsPinned)
+            json.WriteBoolean("pinned", true);
         json.WriteBase64String("top", own.Top);
         json.WriteBase64String("questions", own.Questions);
         if (own.Writer is { } writer)

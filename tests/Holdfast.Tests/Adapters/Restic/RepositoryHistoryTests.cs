@@ -100,6 +100,46 @@ public sealed class RepositoryHistoryTests : IDisposable
         await _repository.AssertSavedAsync();
     }
 
+    [Theory]
+    [InlineData("--add", "pinned")]
+    [InlineData("--set", "keep")]
+    public async Task A_snapshot_that_is_pinned_with_restic_stays_until_the_pin_is_removed(string option, string tag)
+    {
+        _repository.Configure("keep: { last: 1 }");
+        Stage.Write("data/file", "pinned");
+        await Stage.DayAsync();
+        await _repository.ResticAsync("tag", option, tag);
+
+        await ChangeForDaysAsync("first");
+        Assert.Equal(["file=pinned"], await _repository.RestoreAsync("--at", "1"));
+        await _repository.RunAsync("pin", "one", "1", "--remove");
+        await ChangeForDaysAsync("second");
+
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "one:.", "--at", "1", "--to", "./1")).Code);
+
+        async Task ChangeForDaysAsync(string text)
+        {
+            for (var day = 0; day < 4; day++)
+            {
+                Stage.Write("data/file", $"{text} {day}");
+                await Stage.DayAsync();
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_snapshot_with_letters_that_restic_does_not_know_can_be_rewritten()
+    {
+        _repository.Configure("");
+        Stage.Write("data/\U0001FAE9 \u1C89 \U0001F600", "stays");
+        Stage.Write("data/other", "goes");
+        await Stage.DayAsync();
+
+        await _repository.CurrentResticAsync("rewrite", "--exclude", "other");
+
+        Assert.Equal(2, (await _repository.ListByResticAsync()).Count());
+    }
+
     [Fact]
     public async Task A_purge_leaves_no_blob_of_the_file()
     {
