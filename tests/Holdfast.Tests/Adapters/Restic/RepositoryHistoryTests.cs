@@ -137,7 +137,7 @@ public sealed class RepositoryHistoryTests : IDisposable
 
         await _repository.CurrentResticAsync("rewrite", "--exclude", "other");
 
-        Assert.Equal(2, (await _repository.ListByResticAsync()).Count());
+        Assert.Equal(2, (await _repository.ListByResticAsync()).Length);
     }
 
     [Fact]
