@@ -33,7 +33,14 @@ internal sealed class CarriedSettings(ImmutableArray<string> lines)
         "whole-every",
         "windows",
     ];
-    private static readonly string[] SourceKeys = ["databases", "exclude-caches", "ignore-files", "mounts"];
+    private static readonly string[] SourceKeys =
+    [
+        "databases",
+        "exclude-caches",
+        "exclude-if-present",
+        "ignore-files",
+        "mounts",
+    ];
     private const string Watched = "watch=on";
     private const string Offset = "utc-offset=";
     private const int MaxOffset = 14 * 60;

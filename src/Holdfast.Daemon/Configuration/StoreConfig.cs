@@ -95,6 +95,9 @@ public sealed record StoreConfig
     /// <summary>Whether jobs that copy it leave out the content of directories with a <c>CACHEDIR.TAG</c>.</summary>
     public bool ExcludesCaches { get; init; }
 
+    /// <summary>Names of the files in it beside which such jobs leave out everything.</summary>
+    public IReadOnlyList<string> Markers { get; init; } = [];
+
     /// <summary>Names of the files in it whose patterns such jobs leave out.</summary>
     public IReadOnlyList<string> IgnoreFiles { get; init; } = [];
 

@@ -13,6 +13,9 @@ public enum RuleSyntax : byte
 
     /// <summary>A <c>CACHEDIR.TAG</c>, which excludes everything beside it.</summary>
     Cache,
+
+    /// <summary>A file with any content, which excludes everything beside it.</summary>
+    Marker,
 }
 
 /// <summary>Files with rules for the directory that they are in, and for those below it.</summary>
@@ -30,6 +33,7 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
         (": ", RuleSyntax.Rsync),
         ("dir-merge,git ", RuleSyntax.Git),
         ("dir-merge,cache ", RuleSyntax.Cache),
+        ("dir-merge,marker ", RuleSyntax.Marker),
     ];
 
     /// <summary>The rule that stands for them.</summary>
@@ -42,13 +46,16 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
         if (Array.Find(Words, one => text.StartsWith(one.Word, StringComparison.Ordinal)) is not ({ } word, var syntax))
             return null;
         var name = text[word.Length..].TrimStart('/');
-        return IsName(name)
+        return (syntax == RuleSyntax.Marker ? IsMarker(name) : IsName(name))
             ? new RuleFile(name, syntax)
             : throw new FormatException($"filter '{text}': expected the name of a file, without a directory");
     }
 
     /// <summary>Whether a text is the name of a file, without a directory.</summary>
     public static bool IsName(string name) => name is not ("" or "." or "..") && !name.AsSpan().ContainsAny('/', '\0');
+
+    /// <summary>Whether a text is such a name, without wildcards.</summary>
+    public static bool IsMarker(string name) => IsName(name) && !name.AsSpan().ContainsAny("*?[");
 
     /// <summary>Whether a line is one of rsync's rules other than include and exclude.</summary>
     public static bool IsOtherRule(string line) =>
@@ -101,9 +108,9 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
     /// <param name="ignored">Told the number of each line that is not understood.</param>
     public List<FilterRule> Read(ReadOnlySpan<byte> content, string origin, Action<int> ignored)
     {
-        if (Syntax == RuleSyntax.Cache)
+        if (Syntax is RuleSyntax.Cache or RuleSyntax.Marker)
         {
-            return content.StartsWith("Signature: 8a477f597d28d172789f06886806bc55"u8)
+            return Syntax == RuleSyntax.Marker || content.StartsWith("Signature: 8a477f597d28d172789f06886806bc55"u8)
                 ? [FilterRule.Parse($"+ /{Name}", origin), FilterRule.Parse("- *", origin)]
                 : [];
         }

@@ -44,7 +44,9 @@ public sealed class RuleFileTests : IDisposable
             _backup.Place("holdfast.yaml"),
             $$"""
             stores:
-              data: { kind: local, path: {{_backup.Place("data")}}, exclude-caches: true, ignore-files: [.ignore] }
+              data: { kind: local, path: {{_backup.Place(
+                "data"
+            )}}, exclude-caches: true, exclude-if-present: [.no], ignore-files: [.ignore] }
               one: { kind: local, path: {{_backup.Place("one")}} }
             jobs:
               backup: { kind: backup, from: [data], to: one, filters: ["dir-merge .rules"] }
@@ -55,8 +57,8 @@ public sealed class RuleFileTests : IDisposable
         _backup.Write("data/u/.ignore", "*.log\n!keep.log\n/top\na/**/b\n[open\n");
         _backup.Write("data/u/d/.ignore", "!own.log\n");
         _backup.Write("data/v/.rules", "+ x.key\n- *.key\n");
-        string[] kept = ["other/f", "u/d/own.log", "u/d/top", "u/keep.log", "v/x.key", "x.log"];
-        string[] left = ["cache/d/f", "u/a/b", "u/a/c/b", "u/d/x.log", "u/top", "v/d/y.key"];
+        string[] kept = ["other/f", "u/d/own.log", "u/d/top", "u/keep.log", "v/x.key", "w/.no", "x.log"];
+        string[] left = ["cache/d/f", "u/a/b", "u/a/c/b", "u/d/x.log", "u/top", "v/d/y.key", "w/d/f"];
         foreach (var path in kept.Concat(left))
             _backup.Write($"data/{path}", "");
 
@@ -78,7 +80,9 @@ public sealed class RuleFileTests : IDisposable
             _backup.Place("holdfast.yaml"),
             $$"""
             stores:
-              data: { kind: local, path: {{_backup.Place("data")}}, exclude-caches: true, ignore-files: [.ignore] }
+              data: { kind: local, path: {{_backup.Place(
+                "data"
+            )}}, exclude-caches: true, exclude-if-present: [.no], ignore-files: [.ignore] }
               one: { kind: local, path: {{_backup.Place("one")}} }
             jobs:
               backup: { kind: backup, from: [data], to: one }
@@ -87,10 +91,12 @@ public sealed class RuleFileTests : IDisposable
         _backup.Write("data/.ignore", "*.log");
         _backup.Write("data/u/d/cache/CACHEDIR.TAG", "Signature: 8a477f597d28d172789f06886806bc55");
         _backup.Write("data/u/d/own/.ignore", "*");
+        _backup.Write("data/u/d/marked/.no", "any");
         await _backup.DayAsync();
         File.Delete(_backup.Place("data/.ignore"));
         File.Delete(_backup.Place("data/u/d/cache/CACHEDIR.TAG"));
-        string[] excluded = ["cache/f", "own/f", "x.log"];
+        File.Delete(_backup.Place("data/u/d/marked/.no"));
+        string[] excluded = ["cache/f", "marked/f", "own/f", "x.log"];
         foreach (var name in excluded.Append("extra"))
             _backup.Write($"data/u/d/{name}", "");
 

@@ -24,6 +24,8 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
         {
             if (source.ExcludesCaches)
                 yield return FilterRule.OfFile(new(RuleFile.CacheTag, RuleSyntax.Cache, source.Name), "exclude-caches");
+            foreach (var name in source.Markers)
+                yield return FilterRule.OfFile(new(name, RuleSyntax.Marker, source.Name), "exclude-if-present");
             foreach (var name in source.IgnoreFiles)
                 yield return FilterRule.OfFile(new(name, RuleSyntax.Git, source.Name), "ignore-files");
             var inner = sources

@@ -65,7 +65,7 @@ public static class BackupImport
         var settings = new BackupSettings(request);
         settings.Read(root!);
         if (settings.Destinations.Count == 0)
-            errors.Add(new ConfigError(file, "destinations", "no enabled destination with a bucket", "a mapping 'destinations'", "check that this is the config.yaml of the backup"));
+            errors.Add(new ConfigError(file, "destinations", "no enabled destination with a bucket", "a mapping 'destinations'", "check that this is the config.yaml of a Drive-to-S3 backup; for the settings of borgmatic, see docs/start/coming-from.md"));
         if (errors.Count > 0) return new BackupResult(null, settings.Lines, [], errors);
         settings.Lines.Add(new ImportedLine(0, "", "stop the old program, for example with 'systemctl disable --now backup-daemon'; the service is named holdfast now, also for systemctl and journalctl", true));
         settings.Lines.Add(new ImportedLine(0, "", "the first run compares files that are already in the buckets and does not upload them again; remove 'max-overwrite: none' after it, to be asked before many files are overwritten", true));
