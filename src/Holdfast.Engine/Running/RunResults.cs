@@ -68,6 +68,14 @@ public static class RunResults
     public static string? Join(params string?[] messages) =>
         Array.TrueForAll(messages, message => message is null) ? null : string.Join("; ", messages.OfType<string>());
 
+    /// <summary>Of the joined messages that differ only in their numbers, keeps the one whose first number is largest.</summary>
+    public static string Condense(string message) =>
+        string.Join("; ", message.Split("; ").GroupBy(part => string.Concat(part.Where(char.IsLetter))).Select(same => same.MaxBy(CountIn)));
+
+    private static long CountIn(string part) =>
+        part.SkipWhile(letter => !char.IsAsciiDigit(letter)).TakeWhile(letter => letter is ',' or (>= '0' and <= '9')).Where(char.IsAsciiDigit)
+            .Aggregate(0L, (count, digit) => unchecked((count * 10) + digit - '0'));
+
     /// <summary>Records which paths failed, so that only those are tried again.</summary>
     public static RunRecord Again(this RunRecord run, IReadOnlyList<TreePath> failing, bool mayPass) => failing.Count == 0 ? run : run with { MayPass = mayPass, Failing = failing };
 

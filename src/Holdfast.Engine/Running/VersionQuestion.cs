@@ -37,7 +37,7 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         var text = RunResults.Join(
             overwritten is null ? null : $"{overwritten.Text}; {(run.Tally.Failed > 0 ? "" : "everything is saved, and ")}earlier versions are kept until this is approved",
             vanished is null ? null : Describe(vanished),
-            open?.Message is { } earlier ? Condense(earlier) : null);
+            open?.Message is { } earlier ? RunResults.Condense(earlier) : null);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished is null ? RunReasons.None : vanished.Reason | RunReasons.MaxDelete);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
 
@@ -59,14 +59,6 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         var reasons = lacking.Reason | RunReasons.MaxDelete | RunReasons.Overwritten;
         return run.Asking(reasons, Describe(lacking), await DigestAsync(run.Id, run, cancellation));
     }
-
-    // Each run adds to an open question. Of the statements that differ only in their numbers, the largest stays.
-    private static string Condense(string message) =>
-        string.Join("; ", message.Split("; ").GroupBy(part => string.Concat(part.Where(char.IsLetter))).Select(same => same.MaxBy(CountIn)));
-
-    private static long CountIn(string part) =>
-        part.SkipWhile(letter => !char.IsAsciiDigit(letter)).TakeWhile(letter => letter is ',' or (>= '0' and <= '9')).Where(char.IsAsciiDigit)
-            .Aggregate(0L, (count, digit) => unchecked((count * 10) + digit - '0'));
 
     private static string Describe(Refusal vanished) =>
         $"{vanished.Text}; their copies are kept until this is approved, and then expire by keep.deleted";

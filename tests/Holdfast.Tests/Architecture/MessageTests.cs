@@ -38,6 +38,8 @@ public sealed partial class MessageTests
     [
         // Two messages are compared: an acknowledged finding that comes back unchanged stays acknowledged.
         "src/Holdfast.State/FindingWriter.cs: AND message =",
+        // The parts of a message are compared with each other, so that a repeated question stays short.
+        "src/Holdfast.Engine/Running/RunResults.cs: message.Split(",
         // Layout: a message is divided at a colon, and a command line in it is shown as a button.
         "src/Holdfast.Web/src/formatting/messages.ts: .exec(message",
         "src/Holdfast.Web/src/formatting/repeated.ts: message.split(",

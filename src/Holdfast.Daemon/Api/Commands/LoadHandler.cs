@@ -131,7 +131,7 @@ internal static class LoadHandler
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
             if (
-                failed.Exists(one => one.Cause.Contains("role", StringComparison.Ordinal))
+                failed.Count > 0
                 && server.NeedsRolesFirst
                 && dumps.TrueForAll(dump => dump.Manifest.Database is not null)
             )
