@@ -130,7 +130,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
         if (entry.Kind is EntryKind.File or EntryKind.Directory && settings.WantsXattrs?.Invoke(entry) == true && _xattrs.HasNone(directory, name))
             entry = EntryStat.WithXattrs(entry, Xattrs.None);
         if (!entry.IsDirectory && entry.Links > 1) settings.Census?.Count(entry.Inode, above.Inode, name);
-        return _root.Skips(entry) ? _root.Skipped(entry, device) : entry;
+        return _root.Skips(entry, device) ? _root.Skipped(entry, device) : entry;
     }
 
     private void ReportReserved(TreePath path)

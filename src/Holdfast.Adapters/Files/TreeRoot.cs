@@ -57,8 +57,12 @@ internal sealed class TreeRoot : IDisposable
     /// <summary>Mount points that are not entered, although others are.</summary>
     public IReadOnlySet<TreePath> SkippedMounts { get; set; } = new HashSet<TreePath>();
 
-    /// <summary>Whether an entry is a mount point that is not entered.</summary>
-    public bool Skips(Entry entry) => entry.IsMountPoint && (Mounts == MountRule.Skip || SkippedMounts.Contains(entry.Path));
+    /// <summary>Mount points that are entered, although others are not; null for none.</summary>
+    public SelfMounts? SelfMounts { get; set; }
+
+    /// <summary>Whether an entry on some device is a mount point that is not entered.</summary>
+    public bool Skips(Entry entry, ulong device) => entry.IsMountPoint
+        && (Mounts == MountRule.Skip ? device != Device || SelfMounts?.Has(entry.Path) != true : SkippedMounts.Contains(entry.Path));
 
     /// <summary>A mount point as it is listed where other file systems are not entered.</summary>
     /// <param name="entry">The directory.</param>
@@ -115,8 +119,21 @@ internal sealed class TreeRoot : IDisposable
     /// <summary>The same in the tree as it is now, also while it is read from snapshots.</summary>
     public int TryOpenLive(TreePath path, ulong flags)
     {
+        var number = TryOpenBelow(Number, path, flags);
+        if (number != -Errno.EXDEV || SelfMounts?.Around(path) is not { } mount) return number;
+        var above = TryOpenLive(mount.Parent, SearchOnly | OpenFlags.Directory);
+        if (above < 0) return above;
+        using var parent = new Descriptor(Calls, above);
+        var entered = Calls.OpenAt2(above, mount.Name, new OpenHow { Flags = SearchOnly | OpenFlags.Directory, Resolve = _resolve & ~ResolveFlags.NoCrossDevice });
+        if (entered < 0) return entered;
+        using var top = new Descriptor(Calls, entered);
+        var isSame = Calls.StatX(entered, [], Files.At.EmptyPath, StatXFlags.Basic, out var stat) >= 0 && stat.Device == Device;
+        return isSame ? TryOpenBelow(entered, path.Rebase(mount, TreePath.Root), flags) : number;
+    }
+
+    private int TryOpenBelow(int from, TreePath path, ulong flags)
+    {
         var rest = path.IsRoot ? "."u8 : path.Bytes;
-        var from = Number;
         Descriptor? hop = null;
         try
         {

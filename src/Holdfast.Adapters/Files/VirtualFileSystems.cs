@@ -47,12 +47,11 @@ internal static class VirtualFileSystems
     public static bool IsTransient(string mounts, string place)
     {
         var all = mounts.Split('\n').Select(line => line.Split(' ')).Where(fields => fields.Length > 7).ToList();
-        if (all.FindLast(fields => MountPoints.Unescape(fields[4]) == place) is not [_, var parent, var device, var root, var point, ..] mount) return false;
+        if (all.FindLast(fields => MountPoints.Unescape(fields[4]) == place) is not [_, _, _, _, var point, ..] mount) return false;
         var type = mount[Array.IndexOf(mount, "-") + 1];
         // Elsewhere, an overlay or memory may hold somebody's files.
         if (IsVirtual(type, point) && (point == "/tmp" || MemoryPlaces.Append("/snap/").Any(above => point.StartsWith(above, StringComparison.Ordinal)))) return true;
-        return all.Find(fields => fields[0] == parent) is [_, _, var outerDevice, var outerRoot, var outerPoint, ..]
-            && outerDevice == device && point.Length > outerPoint.Length && root == outerRoot.TrimEnd('/') + point[outerPoint.TrimEnd('/').Length..];
+        return SelfMounts.In(mounts).Contains(place);
     }
 
     private static bool IsVirtual(string type, string place) =>

@@ -8,6 +8,31 @@ namespace Holdfast.Integration.Disks;
 public sealed class SkippedMountTests
 {
     [Fact]
+    public async Task A_directory_that_is_mounted_on_itself_is_saved_with_and_without_its_mount()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can mount");
+        using var lab = new CliFixture();
+        Directory.CreateDirectory(lab.Source("layers/merged"));
+        lab.Write("layers/image/file", "saved");
+        const string Script =
+            "mount --bind lab/layers lab/layers && mount -t tmpfs none lab/layers/merged "
+            + "&& echo other > lab/layers/merged/file && exec \"$0\" \"$@\"";
+        string[] run = [CliFixture.Executable, "run", "--config", lab.ConfigFile, "--state", lab.StateDirectory];
+        await File.WriteAllTextAsync(
+            lab.ConfigFile,
+            "stores: { lab: { kind: local, path: lab }, copy: { kind: local, path: copy } }\njobs: { b: { kind: backup, from: lab, to: copy } }",
+            TestContext.Current.CancellationToken
+        );
+
+        (await lab.StartAsync("unshare", ["-m", "sh", "-c", Script, .. run])).Ended(0);
+        var saved = Directory.GetFiles(lab.Copy("layers"), "*", SearchOption.AllDirectories);
+        (await lab.RunAsync("run")).Ended(0);
+        (await lab.StartAsync("unshare", ["-m", "sh", "-c", Script, .. run])).Ended(0);
+
+        Assert.Equal([lab.Copy("layers/image/file")], saved);
+    }
+
+    [Fact]
     public async Task A_restore_without_the_state_names_a_skipped_mount_while_it_was_skipped()
     {
         using var disk = new MountedDisk("exfat");

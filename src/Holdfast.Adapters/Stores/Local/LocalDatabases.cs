@@ -86,7 +86,10 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     private DatabasePlace PlaceOf(Entry file, long size)
     {
         if (tree.Root.Frozen?.Locate(file.Path) is not var (snapshot, inside))
-            return new DatabasePlace(root, tree.Root.Mounts, file.Path, file.Inode, size);
+        {
+            var mounts = tree.Root.SelfMounts?.Around(file.Path) is null ? tree.Root.Mounts : MountRule.Include;
+            return new DatabasePlace(root, mounts, file.Path, file.Inode, size);
+        }
         var top = System.Text.Encoding.UTF8.GetString(MountPoints.PlaceOf(tree.Calls, snapshot.Number));
         return new DatabasePlace(top, MountRule.Skip, inside, file.Inode, size);
     }

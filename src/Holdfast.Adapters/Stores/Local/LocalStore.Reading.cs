@@ -121,9 +121,9 @@ public sealed partial class LocalStore
     /// <inheritdoc/>
     public ValueTask<string?> FileSystemAtAsync(TreePath path, CancellationToken cancellation) => ValueTask.FromResult(Do(path, () =>
     {
-        if (Find(path) is not { IsMountPoint: true }) return null;
+        if (Find(path) is not { IsMountPoint: true } mount) return null;
         // The id of a file system that is not entered cannot be read either.
-        if (_tree.Root.Mounts == MountRule.Skip) return "";
+        if (_tree.Root.Mounts == MountRule.Skip && mount.IsSkippedMount) return "";
         // Each snapshot has another id.
         var number = SystemCallException.Check(_tree.Root.TryOpenLive(path, OpenFlags.Directory), "openat2", path);
         using var directory = new Descriptor(_tree.Calls, number);
@@ -223,6 +223,6 @@ public sealed partial class LocalStore
         SystemCallException.Check(result, "statx", path);
         var entry = EntryStat.Make(path, stat, EntryStat.IsMountPoint(stat, above.Device), target);
         if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry) && !(includesLostAndFound && path.Depth == 1)) return null;
-        return _tree.Root.Skips(entry) ? _tree.Root.Skipped(entry, stat.Device) : entry;
+        return _tree.Root.Skips(entry, stat.Device) ? _tree.Root.Skipped(entry, stat.Device) : entry;
     }
 }

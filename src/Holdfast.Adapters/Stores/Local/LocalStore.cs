@@ -189,6 +189,8 @@ public sealed partial class LocalStore
         {
             var opened = TreeRoot.Open(through, System.Text.Encoding.UTF8.GetBytes(path), options.Mounts, options.MountPatience);
             opened.SavesInnerStore = options.SavesInnerStore;
+            // No file can be renamed across a mount, as each change needs.
+            if (options is { Mounts: MountRule.Skip, Writable: false }) opened.SelfMounts = new SelfMounts(through, opened.Number);
             return opened;
         }
 
