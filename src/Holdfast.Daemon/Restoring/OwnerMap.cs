@@ -28,6 +28,11 @@ internal sealed class OwnerMap
         "/var/lib/rancher/",
         "/var/snap/docker/",
         "/var/snap/lxd/",
+    ];
+
+    // The root of a rootless container is its user, and its other accounts have subordinate numbers without names.
+    private static readonly string[] RootlessDirectories =
+    [
         "/.local/share/containers/",
         "/.local/share/docker/",
         "/.local/share/lxc/",
@@ -102,6 +107,8 @@ internal sealed class OwnerMap
             cancellation
         );
         names.RemoveAll(one => !_here.ContainsKey(one));
+        if (names.Count > 0 && IsIn(RootlessDirectories, entry.Path))
+            names.RemoveAll(one => one.Name.Length == 0 && !one.IsUnknownSpare);
         if (names.Count == 0 || KeepsNumbers(entry.Path))
             return entry;
         foreach (var one in names)
@@ -266,14 +273,15 @@ internal sealed class OwnerMap
                 .Select(same => same.Aggregate((left, right) => left with { Allowed = left.Allowed & right.Allowed }))
         );
 
-    private bool KeepsNumbers(TreePath path)
-    {
-        var absolute = _recorded.Absolute(path);
-        return _hasOwnAccounts
-            || _systems.Contains(TreePath.Root)
-            || path.AndAbove().Any(_systems.Contains)
-            || ContainerDirectories.Any(directory => absolute.Contains(directory, StringComparison.Ordinal));
-    }
+    private bool KeepsNumbers(TreePath path) =>
+        _hasOwnAccounts
+        || _systems.Contains(TreePath.Root)
+        || path.AndAbove().Any(_systems.Contains)
+        || IsIn(ContainerDirectories, path);
+
+    private bool IsIn(string[] directories, TreePath path) =>
+        _recorded.Absolute(path) is var absolute
+        && directories.Any(directory => absolute.Contains(directory, StringComparison.Ordinal));
 
     /// <summary>Finds the directories in and above what is restored that have accounts of their own.</summary>
     /// <returns>Whether the accounts of the machine itself are restored too.</returns>

@@ -463,6 +463,7 @@ public sealed class MetadataRestoreTests
     [InlineData("user/mail", false, "902:902 user:901")]
     [InlineData("share/mail", false, "902:902 user:901")]
     [InlineData("jail/home/mail", false, "901:901 user:902")]
+    [InlineData("user/.local/share/containers/volumes/mail", false, "902:902 user:901")]
     [InlineData("var/lib/docker/volumes/mail", false, "901:901 user:902")]
     public async Task Owners_are_restored_by_name_except_in_other_systems(string path, bool isNumeric, string expected)
     {
@@ -471,7 +472,10 @@ public sealed class MetadataRestoreTests
         lab.Shell("data", "mkdir -p jail/etc jail/bin jail/home var/lib/docker/volumes; touch jail/etc/passwd");
         lab.Shell("data", "cp -a jail user; chown 903 user; mkdir share; cp -a jail/etc share");
         await lab.BackUpAsync();
-        lab.Shell("data", $"echo x > {path}; chown 901:901 {path}; setfacl -m u:902:r {path}");
+        lab.Shell(
+            "data",
+            $"mkdir -p $(dirname {path}); echo x > {path}; chown 901:901 {path}; setfacl -m u:902:r {path}"
+        );
         (lab.Accounts[901], lab.Accounts[902]) = ("vmail", "ftp");
         await lab.BackUpAsync();
         await lab.LoseStateAsync();
