@@ -73,6 +73,8 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern such as **/cache", "Borg's prefixes are not understood; this is taken as a name"));
         if (pattern is ['!', _, ..] && !rules[0].IsInclude && !RuleFile.IsOtherRule(text))
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", $"'+ {Shorten.Text(pattern[1..])}' before the rule that excludes it", "an exclamation mark does not negate, as it does for restic and git; this is taken as a name to exclude"));
+        if (FindAmbiguous(pattern) is var (system, name))
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a path with one meaning", $"it applies to the source {name}, and not to that directory of the machine; write /{system}{pattern} for that, or the full path in the source"));
         if (_sources.Count > 0 && ForSources(pattern, rules[0].IsInclude) is { Count: > 0 } each)
         {
             var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && paths.Exists(pattern, source.Root)).Select(source => $"/{source.Name}{pattern}").ToList();
@@ -94,10 +96,20 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
 
     // A pattern from the top applies to each source as it would to that source alone, unless it begins with the name of one.
     private List<string> ForSources(string pattern, bool isInclude) =>
-        _sources.Any(source => pattern.StartsWith($"/{source.Name}/", StringComparison.Ordinal) && pattern.Length > source.Name.Length + 2)
+        _sources.Any(source => IsOfSource(pattern, source.Name))
             ? []
             : [.. _sources.SelectMany(source => new[] { pattern, paths.FromRoot(pattern, source.Root) }.Distinct()
                 .Where(one => one.StartsWith('/') && (isInclude || one != pattern || !IsBesideMachine(source.Root))).Select(one => $"/{source.Name}{one}"))];
+
+    // The names of the source that is the machine, and of another one that is called like a directory at its top.
+    private (string System, string Name)? FindAmbiguous(string pattern) =>
+        _sources.FirstOrDefault(source => source.Root == "/").Name is { } system
+        && _sources.FirstOrDefault(source => source.Name != system && IsOfSource(pattern, source.Name) && source.Root != $"/{source.Name}").Name is { } name
+        && paths.Exists($"/{name}", "")
+            ? (system, name)
+            : null;
+
+    private static bool IsOfSource(string pattern, string name) => pattern.StartsWith($"/{name}/", StringComparison.Ordinal) && pattern.Length > name.Length + 2;
 
     // In a backup of the whole machine, /tmp is not meant for a directory of that name on a disk with data.
     private bool IsBesideMachine(string? root) => root is not (null or "/") && _sources.Any(source => source.Root == "/");

@@ -85,6 +85,20 @@ public sealed class PatternPathsTests
         else Assert.Contains(warning, Assert.Single(result.Warnings).ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/srv/data", "/usr/scratch", true)]
+    [InlineData("/usr", "/usr/scratch", false)]
+    [InlineData("/srv/data", "/system/usr/scratch", false)]
+    public void A_pattern_that_names_a_source_and_a_directory_of_the_machine_is_a_warning(string root, string pattern, bool warns)
+    {
+        var result = Reading.Load($$"""
+            stores: { system: { kind: local, path: / }, usr: { kind: local, path: {{root}} }, b: { kind: memory } }
+            jobs: { m: { kind: backup, from: [system, usr], to: b, exclude: ['{{pattern}}'] } }
+            """);
+
+        Assert.Equal(warns, result.Warnings.Any(one => one.ToString().Contains("write /system/usr/scratch", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void An_excluded_full_path_is_left_out_and_a_futile_pattern_is_a_warning()
     {
