@@ -68,7 +68,7 @@ public sealed record RestoreRequest
     internal bool IsEverything => Path.IsRoot && Chosen is null;
 
     /// <summary>Whether the other sources of its list are restored too, and <see cref="SourceLinks"/> follows.</summary>
-    internal bool IsOfAllSources { get; private init; }
+    internal bool IsOfAllSources { get; init; }
 
     /// <summary>The restores that put it back into a source: one for each store of a list that it touches.</summary>
     internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source)
@@ -83,7 +83,7 @@ public sealed record RestoreRequest
             select (this with
             {
                 Top = top,
-                IsOfAllSources = IsEverything,
+                IsOfAllSources = IsOfAllSources || IsEverything,
                 Path = Path.IsRoot ? top : Path,
                 Chosen = chosen?.Contains(TreePath.Root) == false ? chosen : null,
             }, name)).ToList();

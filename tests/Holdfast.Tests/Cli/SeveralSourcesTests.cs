@@ -110,6 +110,29 @@ public sealed class SeveralSourcesTests : IDisposable
         await _backup.RunAsync(ExitCode.Done, "restore", first, second, third, "--force");
     }
 
+    [Theory]
+    [InlineData("back", "--backup", "one", "a/.", "--to", "./back")]
+    [InlineData("back", "a:.", "--to", "./back")]
+    [InlineData("a", "a:.")]
+    public async Task A_hard_link_into_an_inner_source_comes_back(string place, params string[] arguments)
+    {
+        _backup.Write("a/in/own", "of the inner one");
+        var config = _backup.Read("holdfast.yaml");
+        _backup.Write(
+            "holdfast.yaml",
+            config.Replace(_backup.Place("a-b"), _backup.Place("a/in"), StringComparison.Ordinal)
+        );
+        Posix.Link(Bytes("a/f"), Bytes("a/in/link"));
+        await _backup.DayAsync();
+        File.Delete(_backup.Place("a/f"));
+        File.Delete(_backup.Place("a/in/link"));
+
+        var told = await _backup.RunAsync(ExitCode.Done, ["restore", .. arguments]);
+
+        Assert.Equal(Posix.Lstat(Bytes($"{place}/f"))!.Inode, Posix.Lstat(Bytes($"{place}/in/link"))!.Inode);
+        Assert.DoesNotContain("hard links outside", told, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_forced_restore_corrects_the_mode_of_a_file_that_is_in_two_sources()
     {

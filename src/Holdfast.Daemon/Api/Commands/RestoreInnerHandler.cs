@@ -6,8 +6,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Api.Commands;
 
 /// <summary>
-/// Adds the sources inside of a restored path. A job saves those of its own list only under their own names, so they are
-/// restored too. Those of other jobs are named.
+/// Restores a path with the sources inside of it. A job saves those of its own list only under their own names, so they
+/// are restored too. Those of other jobs are named.
 /// </summary>
 internal static class RestoreInnerHandler
 {
@@ -18,8 +18,18 @@ internal static class RestoreInnerHandler
         CancellationToken cancellation
     )
     {
-        var (exit, to) = (ExitCode.Done, call.Option("to"));
-        foreach (var same in (await FindAsync(call, request, cancellation)).GroupBy(one => one.Directory))
+        var (to, found) = (call.Option("to"), (await FindAsync(call, request, cancellation)).ToList());
+        var own = found.Where(one => one.Name.Store == request.Store).Select(one => one.Name.Path).ToList();
+        var tree = own.Count > 0 && request.Path.Depth == 1 ? await TreeAsync(call, request, from, cancellation) : null;
+        if (tree is not null)
+        {
+            var sources = (await RecordedNames.ReadAsync(call.Services.State, tree, cancellation)).Sources;
+            var directories = sources.Where(one => one.Location.StartsWith('/')).Select(one => one.Top);
+            request = request with { IsOfAllSources = directories.All(own.Append(request.Path).Contains) };
+        }
+        var exit = await RestoreHandler.RestoreAsync(call, request, from, to, cancellation);
+        var places = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var same in found.GroupBy(one => one.Directory))
         {
             if (same.FirstOrDefault(one => one.Name.Store == request.Store) is not { } inner)
             {
@@ -48,8 +58,17 @@ internal static class RestoreInnerHandler
             if (to is not null && inner.Directory == $"/{inner.Inside.Utf8}")
                 part = part with { NumericOwners = true };
             exit = RunHandler.Worse(exit, await RestoreHandler.RestoreAsync(call, part, from, place, cancellation));
+            places[$"{inner.Name.Path}"] = place ?? call.Services.Paths.Resolve(inner.Directory).Path;
         }
-        return exit;
+        if (tree is null || call.Has("dry-run"))
+            return exit;
+        var top = to is null
+            ? call.Services.Config.FindStore($"{request.Path}")?.Path
+            : PlaceOf(call, to, request.Outside(request.Path));
+        if (top is not null)
+            places[$"{request.Path}"] = call.Services.Paths.Resolve(top).Path;
+        var separate = await SourceLinks.JoinAsync(tree, places, cancellation);
+        return await CopyChoice.WithSeparateAsync(call, exit, separate, cancellation);
     }
 
     // Null if the target is a store, or a restored link would lead out of it.
@@ -57,7 +76,7 @@ internal static class RestoreInnerHandler
     {
         if (!to.StartsWith('/') || inside.Utf8 is not { } name)
             return null;
-        var place = Path.Join(call.Services.Paths.Resolve(to).Path, name);
+        var place = Path.Join(call.Services.Paths.Resolve(to).Path, inside.IsRoot ? "" : name);
         return call.Services.Paths.Resolve(place).Path == place ? place : null;
     }
 
@@ -67,14 +86,22 @@ internal static class RestoreInnerHandler
         CancellationToken cancellation
     )
     {
-        var (state, path) = (call.Services.State, new StorePath(request.Store!, request.Path));
+        var path = new StorePath(request.Store!, request.Path);
         if (!call.Has("backup"))
             return call.Services.Names.Below(path);
-        var parts = await new RecordedTree(
-            state,
-            call.Recorded(path).Store,
-            request.Moment ?? Moment.Latest
-        ).PartsAsync(cancellation);
-        return (await RecordedNames.ReadAsync(state, new SavedTree(state, parts), cancellation)).Below(path);
+        var tree = await TreeAsync(call, request, null, cancellation);
+        return (await RecordedNames.ReadAsync(call.Services.State, tree, cancellation)).Below(path);
+    }
+
+    private static async Task<SavedTree> TreeAsync(
+        CommandCall call,
+        RestoreRequest request,
+        string? from,
+        CancellationToken cancellation
+    )
+    {
+        var (state, store) = (call.Services.State, call.Recorded(new StorePath(request.Store!, request.Path)).Store);
+        var recorded = new RecordedTree(state, from ?? store, request.Moment ?? Moment.Latest);
+        return new SavedTree(state, await recorded.PartsAsync(cancellation));
     }
 }
