@@ -144,7 +144,7 @@ public abstract class DatabaseServer : DumpSource
             d=$(mktemp -d {{ScratchParent}}/{{ScratchName.Replace('?', 'X')}}) || exit 1
             trap '{ {{stop}}; } >/dev/null 2>&1; rm -rf "$d"' EXIT
             trap 'exit 1' HUP INT TERM PIPE
-            { {{start}}; } </dev/null >"$d/log" 2>&1 || { tail -n 3 "$d/log" >&2; exit 1; }
+            { {{start}}; } </dev/null >"$d/log" 2>&1 || { { grep -m 3 -E 'ERROR|FATAL|error:' "$d/log" || tail -n 3 "$d/log"; } >&2; exit 1; }
             echo "$d"
             cat >/dev/null
             """;

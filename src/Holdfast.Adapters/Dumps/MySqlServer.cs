@@ -36,7 +36,7 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
                 seq -f "%g;$(printf %064d 0)" 1000 >"$d/keys"; x="--plugin-load-add=file_key_management --loose-file-key-management-filename=$d/keys"
             else s=mysqld; x=--mysqlx=OFF; mysqld --no-defaults --initialize-insecure --datadir="$d/data"; fi
             "$s" --no-defaults --datadir="$d/data" --socket="$d/socket" --pid-file="$d/pid" --skip-networking --event-scheduler=OFF --max-allowed-packet=1G $x & p=$!
-            until {{Client}} -e 'do 1' 2>/dev/null; do kill -0 $p || break; sleep 0.2; done; kill -0 $p
+            until {{Client}} -e 'do 1' 2>/dev/null; do kill -0 $p 2>/dev/null || break; sleep 0.2; done; kill -0 $p 2>/dev/null
             """,
             "kill -9 $p; wait"
         );

@@ -24,7 +24,10 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     /// <param name="since">When it shrank, in seconds since 1970.</param>
     public void Note(BaselineEntry current, long size, long since)
     {
-        if (Collapse.Follows(size, current.Size) && current.Source.Mtime / 1_000_000_000 > since + Hour)
+        var isLost = DumpFiles.Has(current.Path)
+            ? Collapse.IsEmptied(size, current.Size)
+            : Collapse.Follows(size, current.Size);
+        if (isLost && current.Source.Mtime / 1_000_000_000 > since + Hour)
             WarnShrunk(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
     }
 

@@ -21,6 +21,9 @@ public static partial class Collapse
     /// <summary>Whether all that has followed some bytes is next to nothing.</summary>
     public static bool Follows(long size, long largestLater) => size >= MinSize && largestLater < size / Factor;
 
+    /// <summary>Whether a file has lost nine tenths of its size. The dump of empty tables still has their definitions.</summary>
+    public static bool IsEmptied(long size, long later) => size >= MinSize && later < size / 10;
+
     /// <summary>
     /// The indexes of the last size before a collapse, and before it of the last full size: the dump may have been cut
     /// off first. None without a collapse.
@@ -44,11 +47,7 @@ public static partial class Collapse
     // A crash, a full disk and a broken transfer leave a file empty, or end it at a block.
     private static bool IsLost(long size, long largestLater) =>
         largestLater < size
-        && (
-            largestLater == 0
-            || (largestLater % Block == 0 && size % Block != 0)
-            || (size >= MinSize && largestLater < size / 10)
-        );
+        && (largestLater == 0 || (largestLater % Block == 0 && size % Block != 0) || IsEmptied(size, largestLater));
 
     /// <summary>Whether a size is so much below an earlier one that the file may be incomplete.</summary>
     public static bool IsCutOff(long size, long earlier) => size < earlier / 10 * 9;

@@ -288,7 +288,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     private Finding? OfShrunkDump(Outcome outcome) =>
         keepsVersions
         && outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Replace, Baseline: { } before, Path: var path }, SourceRead: { } read }
-        && Collapse.Follows(before.Size, read.Size) && DumpFiles.Has(path)
+        && Collapse.IsEmptied(before.Size, read.Size) && DumpFiles.Has(path)
             ? new Finding(Finding.Shrunk, Severity.Warning, path,
                 $"it had {HumanFormat.Bytes(before.Size)}, and now has {HumanFormat.Bytes(read.Size)}; the large content stays in the backup",
                 "check the program that writes it")

@@ -49,6 +49,19 @@ public sealed class DumpTests : IDisposable
     }
 
     [Fact]
+    public async Task A_dump_with_nothing_but_its_definitions_left_is_a_warning()
+    {
+        Configure($"kind: command, command: [/bin/cat, {Place("dump")}], file: out.sql, max-shrink: 100");
+        File.WriteAllText(Place("dump"), new string('x', 200_000));
+        await RunAsync(true, "run", "j");
+        File.WriteAllText(Place("dump"), new string('x', 5_000));
+
+        await RunAsync(true, "run", "j");
+
+        Assert.Contains("it had 200 kB", await RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_complete_dump_of_sqlite3_needs_no_setting()
     {
         Configure("kind: command, command: [/usr/bin/sqlite3, ':memory:', 'create table t (a)', .dump], file: out");

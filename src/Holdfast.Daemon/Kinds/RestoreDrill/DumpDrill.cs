@@ -35,7 +35,8 @@ internal static class DumpDrill
             {
                 Add(
                     new Entry { Path = directory, Kind = EntryKind.Directory },
-                    $"the scratch server for {name} failed: {e.Message}"
+                    $"the scratch server for {name} failed: {e.Message}",
+                    "the dumps were not tested, and may be intact; correct that, and repeat the drill"
                 );
             }
 
@@ -66,7 +67,7 @@ internal static class DumpDrill
             return ValueTask.CompletedTask;
         }
 
-        void Add(Entry dump, string? problem)
+        void Add(Entry dump, string? problem, string? advice = null)
         {
             var load = new Operation
             {
@@ -75,7 +76,9 @@ internal static class DumpDrill
                 Destination = dump,
                 Reason = "load and count rows",
             };
-            outcomes.Add(new Outcome(load, problem is null ? OutcomeKind.Done : OutcomeKind.Failed, problem));
+            outcomes.Add(
+                new Outcome(load, problem is null ? OutcomeKind.Done : OutcomeKind.Failed, problem) { Advice = advice }
+            );
         }
     }
 

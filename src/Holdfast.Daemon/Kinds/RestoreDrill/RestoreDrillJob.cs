@@ -300,7 +300,8 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             Severity.Error,
             outcome.Operation.Path,
             $"{outcome.Message}",
-            "this backup cannot be restored; 'holdfast verify --read' finds all damage, and repairs it from other copies"
+            outcome.Advice
+                ?? "this backup cannot be restored; 'holdfast verify --read' finds all damage, and repairs it from other copies"
         )
         {
             Store = run.Destination,
