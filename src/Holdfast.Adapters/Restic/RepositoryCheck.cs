@@ -35,7 +35,7 @@ internal sealed class RepositoryCheck(
         progress.TotalBytes += packs.Sum(file => file.Stored.Size);
         await Parallel.ForEachAsync(packs, repository.Files.AtOnce(8, cancellation), CheckPackAsync);
         foreach (var id in suspects.Where(id => !listed.ContainsKey(id)))
-            repository.Report(RepositoryFiles.PathOf(RepositoryFiles.Data, id), "this pack is missing", Advice);
+            ReportPack(RepositoryFiles.PathOf(RepositoryFiles.Data, id), "this pack is missing");
         await CheckTreesAsync(cancellation);
     }
 
@@ -89,9 +89,14 @@ internal sealed class RepositoryCheck(
         var reader = new PackReader(repository, file);
         await reader.CheckAsync(pack, progress, cancellation);
         repository.Index.MarkDamaged(file.Id, reader.Damaged, isSuspect: reader.Problem is not null);
-        if (reader.Problem is not { } problem)
-            return;
-        repository.Report(file.Path, $"this pack is damaged: {problem}", Advice);
+        if (reader.Problem is { } problem)
+            ReportPack(file.Path, $"this pack is damaged: {problem}");
+    }
+
+    // restic finds errors until the pack is pruned, so that does not wait for the next day.
+    private void ReportPack(TreePath pack, string problem)
+    {
+        repository.Report(pack, problem, Advice);
         repository.Note(Notes.HasGarbage, 1);
         repository.Note(Notes.Pruned, 0);
     }

@@ -106,6 +106,23 @@ public sealed class DamagedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_lost_pack_leaves_the_index_with_its_repair_although_the_day_had_its_pruning()
+    {
+        foreach (var _ in Enumerable.Range(0, 3))
+        {
+            _repository.WriteNoise("mail", 100_000);
+            await Stage.DayAsync();
+        }
+        _repository.WriteNoise("large", 300_000);
+        await _repository.RunAsync("run", "backup");
+        File.Delete(_repository.Files("data")[0]);
+
+        await Stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        await _repository.ResticAsync("check");
+    }
+
+    [Fact]
     public async Task Files_whose_pack_was_away_for_a_while_stay_in_the_snapshots()
     {
         _repository.WriteNoise("mail", 100_000);
