@@ -24,6 +24,7 @@ internal sealed class RepositoryHistory(
     private bool _isRun;
     private bool _isListed;
     private long? _checkedIn;
+    private (string Run, SnapshotGaps Gaps)? _gaps;
 
     public ForeignLock? ForeignLock { get; private set; }
 
@@ -80,6 +81,19 @@ internal sealed class RepositoryHistory(
             return null;
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
         return FindWriter();
+    }
+
+    public void NoteGaps(string run, SnapshotGaps gaps) => _gaps = (run, gaps);
+
+    public async ValueTask<SnapshotGaps?> FindGapsAsync(string run, CancellationToken cancellation)
+    {
+        if (!Exists)
+            return null;
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        return Open
+            .Snapshots.All.Select(file => file.Own)
+            .FirstOrDefault(own => own is { LacksFiles: false, IsRewritten: false } && own.Header.Run == run)
+            ?.Incomplete;
     }
 
     public async ValueTask<(string? Host, long Files)?> FindPredecessorAsync(
@@ -510,7 +524,7 @@ internal sealed class RepositoryHistory(
     private async Task<SeriesWriter?> WriterOfAsync(IStateDb state, SyncPair pair, CancellationToken cancellation) =>
         _lock is null ? throw new InvalidOperationException("the repository is not locked")
         : await state.Catalogs.FindAsync(pair, cancellation) is { } catalog
-            ? new SeriesWriter(Open, options, state, pair, catalog)
+            ? new SeriesWriter(Open, options, state, pair, catalog) { Incomplete = _gaps }
         : null;
 
     private StoreException Refused(string cause) =>

@@ -21,6 +21,9 @@ internal sealed class SeriesWriter(
     private const long RepairTime = 7 * Notes.Day;
     private readonly Repository _repository = open.Repository;
 
+    /// <summary>See <see cref="IRepository.NoteGaps"/>.</summary>
+    public (string Run, SnapshotGaps Gaps)? Incomplete { get; init; }
+
     private RepositoryJob? Job => options.Jobs.FirstOrDefault(one => one.Name == pair.Job);
 
     private SnapshotSeries Series =>
@@ -333,6 +336,7 @@ internal sealed class SeriesWriter(
             {
                 Consistency = last.Consistency,
                 IsPinned = last.IsPinned,
+                Incomplete = Incomplete?.Run == last.Run ? Incomplete?.Gaps : null,
                 Questions = parent?.Own!.Questions ?? [],
                 Gaps = gaps.Take(MaxGaps).ToDictionary(gap => gap.First, gap => gap.Time),
             },

@@ -25,6 +25,12 @@ public interface IRepository
     /// <summary>Who last wrote a snapshot under the name of this machine; null if none says so.</summary>
     ValueTask<WriterRecord?> FindWriterAsync(CancellationToken cancellation);
 
+    /// <summary>Takes what the snapshot of a run lacks, which is written with it.</summary>
+    void NoteGaps(string run, SnapshotGaps gaps);
+
+    /// <summary>What the snapshot of a run lacks; null if it does not say.</summary>
+    ValueTask<SnapshotGaps?> FindGapsAsync(string run, CancellationToken cancellation);
+
     /// <summary>What saved the sources of a job before its first run: a job of that name on another machine, or restic.</summary>
     /// <returns>The machine of that job, and the files of the last snapshot; null for none.</returns>
     ValueTask<(string? Host, long Files)?> FindPredecessorAsync(

@@ -2,13 +2,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Running;
-
-/// <summary>What is known of an incomplete snapshot.</summary>
-/// <param name="CompleteSources">Those of several sources that it has completely.</param>
-/// <param name="Unsaved">Some of the paths that it lacks, or has in an earlier state, as they are shown.</param>
-public sealed record SnapshotGaps(IReadOnlyList<string> CompleteSources, IReadOnlyList<string> Unsaved);
 
 /// <summary>
 /// Records in a store what incomplete snapshots have and lack, for a restore without the state.
@@ -27,6 +23,8 @@ public static class IncompleteSnapshots
     /// <summary>What is recorded of the snapshot of a run.</summary>
     public static async ValueTask<SnapshotGaps> FindAsync(IStore store, string run, CancellationToken cancellation)
     {
+        if (store.GetCapability<IRepository>() is { } repository)
+            return await repository.FindGapsAsync(run, cancellation) ?? new SnapshotGaps([], []);
         var record = await ReadAsync(store, cancellation);
         return new SnapshotGaps(Texts(record?.Sources[run]), Texts(record?.Unsaved[run]));
 
@@ -42,6 +40,7 @@ public static class IncompleteSnapshots
         CancellationToken cancellation
     )
     {
+        store.GetCapability<IRepository>()?.NoteGaps(run, gaps with { Unsaved = [.. gaps.Unsaved.Take(MaxUnsaved)] });
         if (gaps is ([], []) || await ReadAsync(store, cancellation) is not var (sources, unsaved))
             return;
         var text = new JsonObject

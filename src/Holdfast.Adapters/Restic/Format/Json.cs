@@ -61,6 +61,15 @@ internal static class Json
     public static string[] Texts(this JsonElement json, string name) =>
         json.Find(name) is { } array ? [.. array.EnumerateArray().Select(one => one.GetString() ?? "")] : [];
 
+    /// <summary>Writes an array of texts.</summary>
+    public static void WriteTexts(this Utf8JsonWriter json, string name, IEnumerable<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+            json.WriteStringValue(text);
+        json.WriteEndArray();
+    }
+
     /// <summary>The id in a field.</summary>
     public static ObjectId Id(this JsonElement json, string name) =>
         ObjectId.Parse(System.Text.Encoding.ASCII.GetBytes(json.Text(name)))

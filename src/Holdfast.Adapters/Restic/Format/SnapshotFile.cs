@@ -36,6 +36,9 @@ internal sealed record OwnFields(CatalogHeader Header, string Kind, string Serie
     /// <summary>Whether Holdfast has given it the tag of a pin. That tells the tag of a removed pin from a new one.</summary>
     public bool IsPinned { get; init; }
 
+    /// <summary>What it has and lacks, if its run did not save everything; null if that is not recorded.</summary>
+    public SnapshotGaps? Incomplete { get; init; }
+
     /// <summary>If the source is <c>/</c>, a tree that has just its node; otherwise empty.</summary>
     public byte[] Top { get; init; } = [];
 
@@ -256,6 +259,9 @@ internal sealed record SnapshotFile
             LacksFiles = json.GetProperty("lacks_files").GetBoolean(),
             IsRewritten = isOther || json.Find("rewritten")?.GetBoolean() == true,
             IsPinned = json.Find("pinned")?.GetBoolean() == true,
+            Incomplete = json.Find("unsaved") is null
+                ? null
+                : new SnapshotGaps(json.Texts("complete_sources"), json.Texts("unsaved")),
             Top = json.GetProperty("top").GetBytesFromBase64(),
             Writer = json.Find("writer") is { } writer ? WriterRecord.Read(writer.GetBytesFromBase64()) : null,
             Questions = json.GetProperty("questions").GetBytesFromBase64(),
@@ -287,6 +293,11 @@ internal sealed record SnapshotFile
             json.WriteBoolean("rewritten", true);
         if (own.IsPinned)
             json.WriteBoolean("pinned", true);
+        if (own.Incomplete is var (complete, unsaved))
+        {
+            json.WriteTexts("complete_sources", complete);
+            json.WriteTexts("unsaved", unsaved);
+        }
         json.WriteBase64String("top", own.Top);
         json.WriteBase64String("questions", own.Questions);
         if (own.Writer is { } writer)
