@@ -40,7 +40,7 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
             );
             return new(FieldOf([.. files.Select(own => $"file:{own}")], request.HasPlainNames), null);
         }
-        if (!(request.Encrypts ?? store.IsRemote))
+        if (!(request.Encrypts ?? (store.IsRemote && !IsProtected(store))))
             return null;
         var text = SheetOf(EncryptionKey.Create(RandomNumberGenerator.Fill), fields, location, request.ResolvedUrl);
         var file = secrets.Add($"{store.Name}.key", text);

@@ -108,7 +108,8 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     IsSuperseded = superseded?.Contains(record.Path) == true,
                     KnownNewer =
                         former.Find(one => last.Any(one.Last.IsAheadOf)).Copy
-                        ?? await FindPartlyNewerAsync(copy, record, current, moment, cancellation),
+                        ?? await FindPartlyNewerAsync(copy, record, current, moment, cancellation)
+                        ?? await FindLaterForeignAsync(own, copy, record, moment ?? Moment.Latest, cancellation),
                 }
             );
         }
@@ -197,14 +198,47 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     )
     {
         var found = new List<FoundCopy>();
-        var stores = Names.Prepend(path).SelectMany(name => Destinations(name.Store)).Distinct(StringComparer.Ordinal);
-        foreach (var store in stores.Where(store => config.FindStore(store)?.Repository is not null))
+        foreach (var store in RepositoriesOf(path))
         {
             if (await ForeignNames.FindAtAsync(config, RecordsOf(store), store, path, moment, cancellation) is { } name)
                 found.Add(new FoundCopy(store, at) { Name = name, HasSource = true });
         }
         return found;
     }
+
+    // The restore itself names those in the repository that it reads.
+    private async Task<NewerCopy?> FindLaterForeignAsync(
+        StorePath path,
+        CopyCandidate copy,
+        PathRecord record,
+        Moment moment,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var store in RepositoriesOf(path).Where(store => SearchesForeign && store != copy.Store))
+        {
+            var copies = await record.Records.Versions.CopiesToAsync(record.Pair.DestinationUuid, cancellation);
+            if (
+                copy.IsArchive
+                || copies.FirstOrDefault(one => one.Pair.Id == record.Pair.Id) is not { } own
+                || await moment.FindAsync(record.Records, record.Pair, cancellation) is not { } found
+            )
+                return null;
+            var tree = new SavedTree(record.Records, [new SavedPart(own, found)]);
+            var series = await RecordsOf(store).Versions.CopiesAsync(store, cancellation);
+            var later = new LaterSnapshots(record.Records, tree, record.Path, found.Snapshot.Time);
+            if (await later.FindAsync(RecordsOf(store), series, moment, cancellation) is { HasChanges: true } newer)
+                return new NewerCopy(store, $"restic saved it. To restore that, add: --at {newer.Run}");
+        }
+        return null;
+    }
+
+    private IEnumerable<string> RepositoriesOf(StorePath path) =>
+        Names
+            .Prepend(path)
+            .SelectMany(name => Destinations(name.Store))
+            .Distinct(StringComparer.Ordinal)
+            .Where(store => config.FindStore(store)?.Repository is not null);
 
     // Null if the copy does not have the path. That it did not have it at a wanted moment is a state like any other.
     private async ValueTask<CopyCandidate?> DescribeAsync(

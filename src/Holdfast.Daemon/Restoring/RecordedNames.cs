@@ -174,14 +174,16 @@ internal sealed class RecordedNames
         let inside = OverlapValidator.Below(
             TargetOf(place.Value),
             path.Path.Depth == 1 ? outer : $"{outer.TrimEnd('/')}/{SourceList.Within(path.Path)}"
-        ) ?? OverlapValidator.Below(place.Value, path.Path.Depth == 1 ? LocationOf(path.Path) : Absolute(path.Path))
+        ) ?? OverlapValidator.Below(place.Value, Absolute(path.Path))
         where inside is not null
         orderby inside!.Value.Depth
         select new InnerSource(path with { Path = TreePath.From(place.Key) }, place.Value, inside!.Value);
 
     /// <summary>Where a path was on the machine of the source.</summary>
     public string Absolute(TreePath path) =>
-        $"{LocationOf(path).TrimEnd('/')}/{(SourceList.Is(Location) ? SourceList.Within(path) : path)}";
+        (SourceList.Is(Location) ? SourceList.Within(path) : path) is { IsRoot: false } inside
+            ? $"{LocationOf(path).TrimEnd('/')}/{inside}"
+            : LocationOf(path);
 
     /// <summary>The recorded names of the accounts of a state.</summary>
     public async ValueTask<List<NamedAccount>> FindAsync(

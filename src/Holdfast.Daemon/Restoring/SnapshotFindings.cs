@@ -123,31 +123,26 @@ internal static class SnapshotFindings
                 then.Add(new SavedPart(copy, found));
         }
         var time = then.Find(one => one.Copy.Pair.Id == part.Copy.Pair.Id)?.Found!.Snapshot.Time;
-        var isOfJob = isOwn || (request.IsOfBackup && Series.IsOfJob(job));
-        var later = then.FindAll(one => Series.IsOfOtherProgram(one.Copy.Pair.Job) && one.Found!.Snapshot.Time > time);
-        var recorded = later.Count > 0 ? await RecordedNames.ReadAsync(state, tree, cancellation) : null;
         // A series of restic ends when its machine gets another name.
         var hasEnded = Series.IsOfOtherProgram(job) && part.Copy.Latest <= time;
-        var newer = later
-            .Where(one =>
-                (isOfJob || hasEnded)
-                && (SeriesChoice.AreOfOneSource(one.Copy, part.Copy) || Overlaps(one.Copy, recorded!))
-            )
-            .MaxBy(one => one.Found!.Snapshot.Time);
+        var newer =
+            time is { } since && (Series.IsOfJob(job) || hasEnded)
+                ? await new LaterSnapshots(state, tree, request.Path, since)
+                {
+                    IsOfAnyHost = hasEnded || request.IsOfBackup,
+                }.FindAsync(state, then.Select(one => one.Copy), moment, cancellation)
+                : null;
         if (newer is not null)
         {
-            var isMissed =
-                hasEnded
-                || (request.IsOfBackup && newer.Copy.Latest > part.Copy.Latest)
-                || await HasChangesAsync(newer, recorded!);
+            var isMissed = hasEnded || newer.HasChanges;
             return
             [
                 new Finding(
                     Note,
                     isMissed ? Severity.Warning : Severity.Info,
                     request.Path,
-                    $"'{newer.Copy.Pair.Job}' has a newer snapshot of this directory",
-                    $"to restore that, add: --at {newer.Found!.Snapshot.Run}"
+                    $"'{newer.Part.Copy.Pair.Job}' has a newer snapshot of this directory",
+                    $"to restore that, add: --at {newer.Run}"
                 ),
             ];
         }
@@ -165,33 +160,6 @@ internal static class SnapshotFindings
         var message =
             $"this is from the snapshots of '{job}'; {store.Name} also has {(jobs.Count > 0 ? $"those of {string.Join(", ", jobs)}" : "others")}";
         return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
-
-        // A job makes no snapshot while nothing changes, so a newer one of restic mostly has the same files.
-        async Task<bool> HasChangesAsync(SavedPart other, RecordedNames names)
-        {
-            var theirs = new SavedTree(state, [other]);
-            var path =
-                SeriesChoice.AreOfOneSource(other.Copy, part.Copy) && !SourceList.Is(part.Copy.Source)
-                    ? request.Path
-                    : (await RecordedNames.ReadAsync(state, theirs, cancellation)).PathOf(
-                        request.Path.IsRoot ? names.Location : names.Absolute(request.Path)
-                    ) ?? TreePath.Root;
-            var since = (time!.Value - DateTimeOffset.UnixEpoch).Ticks * 100;
-            return await theirs
-                .ReadAsync(Scope.Of([new ScopeItem(path, true)]), cancellation)
-                .AnyAsync(one => !one.Row.IsDirectory && one.Row.Source.Mtime > since, cancellation);
-        }
-
-        bool Overlaps(RecordedCopy other, RecordedNames names) =>
-            (hasEnded || request.IsOfBackup || Series.HostOf(other.Pair.Job) == Series.HostOf(job))
-            && (
-                request.Path.IsRoot && names.Places.Count > 0 ? names.Places.Values : [names.Absolute(request.Path)]
-            ).Any(place =>
-                SeriesChoice.Covers(
-                    other,
-                    SeriesChoice.FromRoot(place.EndsWith("/.", StringComparison.Ordinal) ? place[..^1] : place)
-                )
-            );
     }
 
     /// <summary>Says that a snapshot is read in place of that of a time.</summary>

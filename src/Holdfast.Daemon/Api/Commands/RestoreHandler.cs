@@ -33,8 +33,8 @@ internal static class RestoreHandler
         if (call.Has("backup") && call.Option("to") is not ['/', ..])
             throw new UsageException("restore: --backup requires a directory to restore to, with a slash in its name, such as: --to ./back");
         if (IsContentOnly(call, request)) request = request with { Top = request.Path };
-        var exit = await RestoreAsync(call, request, from, call.Option("to"), cancellation);
-        return request.Store is null ? exit : RunHandler.Worse(exit, await RestoreInnerHandler.RunAsync(call, request, from, cancellation));
+        return request.Store is null ? await RestoreAsync(call, request, from, call.Option("to"), cancellation)
+            : await RestoreInnerHandler.RunAsync(call, request, from, cancellation);
     }
 
     /// <summary>Restores a path from a named copy or the best one, to its place or to another.</summary>
@@ -142,11 +142,12 @@ internal static class RestoreHandler
         if (request.Store is null || (text is null && !request.IsExact && (!call.Has("backup") || call.Has("everything")))) return (request, from);
         var store = from ?? request.Store;
         await using var catalogs = await call.Services.CatalogsOfAsync(store, cancellation);
-        var foreign = text is null or SnapshotNames.Last ? [] : await ForeignNames.FindAsync(call.Services.Config, catalogs?.State ?? call.Services.State, new StorePath(request.Store, request.Path), cancellation);
-        var names = new SnapshotNames(catalogs?.State ?? call.Services.State, store)
-        {
-            Others = call.Services.Names.Around(new StorePath(store, request.Path)).Concat(foreign.Where(_ => from is null).Select(one => one.Name)).Select(name => name.Store),
-        };
+        var sources = call.Services.Names.Around(new StorePath(store, request.Path)).Select(name => name.Store).ToList();
+        var names = new SnapshotNames(catalogs?.State ?? call.Services.State, store) { Others = sources };
+        // The last snapshot is one of restic only until a job has made one.
+        var foreign = text is null or SnapshotNames.Last && await (await names.ListAsync(cancellation)).AnyAsync(cancellation) ? []
+            : await ForeignNames.FindAsync(call.Services.Config, catalogs?.State ?? call.Services.State, new StorePath(request.Store, request.Path), cancellation);
+        sources.AddRange(foreign.Where(_ => from is null).Select(one => one.Name.Store));
         if (text is null && !request.IsExact && await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(cancellation) is not { Snapshot.IsDoubtful: false })
         {
             // Each copy of a removed directory has a catalog of its own.

@@ -196,10 +196,14 @@ internal sealed record Services
 
     /// <summary>Records from catalogs that tell which of several copies of a store is the newest; null if none are needed.</summary>
     public async Task<CatalogRecords?> CatalogsToChooseAsync(string store, CancellationToken cancellation) =>
-        WithCopies(store)[1..] is { Length: > 1 } copies
+        WithCopies(store)[1..] is var copies && (copies.Length > 1 || (copies is [var only] && await IsUnknownRepositoryAsync(only, cancellation)))
             ? await CatalogRecords.ReadAsync(
                 State, OpenAsync, copies, await WrittenByOthersAsync(cancellation), Time, cancellation)
             : null;
+
+    // Before the first run, its snapshots of restic are to be chosen from.
+    private async Task<bool> IsUnknownRepositoryAsync(string store, CancellationToken cancellation) =>
+        Config.FindStore(store)?.Repository is not null && await State.Versions.CopiesAsync(store, cancellation) is [];
 
     private async Task<HashSet<string>> WrittenByOthersAsync(CancellationToken cancellation) =>
         [

@@ -285,16 +285,21 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_restore_of_a_time_fails_if_restic_had_saved_later_work(bool hasWork)
+    [InlineData("data:.", true)]
+    [InlineData("data:.", false)]
+    [InlineData("one:.", true)]
+    [InlineData("one:.", false)]
+    public async Task A_restore_of_a_time_fails_if_restic_had_saved_later_work(string path, bool hasWork)
     {
         var start = Stage.Time.GetUtcNow();
         Stage.Write("data/f", "old");
         File.SetLastWriteTimeUtc(Stage.Place("data/f"), start.UtcDateTime.AddDays(-1));
         await RunAsync("backup");
-        Stage.Write("data/g", "only restic has it");
-        File.SetLastWriteTimeUtc(Stage.Place("data/g"), start.UtcDateTime.AddHours(hasWork ? 1 : -1));
+        if (hasWork)
+        {
+            Stage.Write("data/g", "only restic has it");
+            File.SetLastWriteTimeUtc(Stage.Place("data/g"), start.UtcDateTime.AddHours(1));
+        }
         await _repository.ResticAsync(
             "backup",
             "--time",
@@ -307,7 +312,7 @@ public sealed class SeveralSeriesTests : IDisposable
         var told = await Stage.RunAsync(
             hasWork ? ExitCode.Failed : ExitCode.Done,
             "restore",
-            "data:.",
+            path,
             "--at",
             $"{start.AddHours(3):O}",
             "--to",
@@ -357,20 +362,107 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.DoesNotContain("/secret", await _repository.ResticAsync("find", "secret"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_restore_without_configuration_names_a_newer_snapshot_of_restic()
+    [Theory]
+    [InlineData("[data, two]", "one")]
+    [InlineData("[data, two]", "[plain, one]")]
+    [InlineData("data", "[plain, one]")]
+    public async Task Later_work_in_a_snapshot_of_restic_is_named_whichever_copy_is_read(string from, string to)
     {
+        ConfigureJob(from, to);
         Stage.Write("data/f", "old");
+        Stage.Write("two/g", "of two");
         await RunAsync("backup");
-        var later = FormattableString.Invariant($"{Stage.Time.GetUtcNow().ToLocalTime():yyyy-MM-dd HH:mm:ss}");
-        await _repository.ResticAsync("backup", "--time", later, Stage.Place("data"));
+        await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
+        await _repository.RunAsync("restore", Stage.Place("data"), "--at", "last", "--to", "./same");
+        // It keeps its modification time.
+        File.Move(Stage.Place("two/g"), Stage.Place("data/g"));
+        await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
 
         var told = await Stage.RunAsync(
             ExitCode.Failed,
+            "restore",
+            Stage.Place("data"),
+            "--at",
+            "last",
+            "--to",
+            "./back"
+        );
+        var run = told.Split("--at ")[^1].Split()[0];
+        await _repository.RunAsync("restore", Stage.Place("data"), "--at", run, "--to", "./later");
+
+        Assert.Equal(["f=old", "g=of two"], Stage.Tree("later"));
+    }
+
+    [Theory]
+    [InlineData("data")]
+    [InlineData("[data, two]")]
+    public async Task Before_the_first_run_the_last_snapshot_is_one_of_restic(string from)
+    {
+        ConfigureJob(from, "one");
+        Stage.Write("data/f", "saved");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
+        File.Delete(Stage.Place("data/f"));
+
+        await _repository.RunAsync("restore", Stage.Place("data"), "--at", "last");
+
+        Assert.Equal(["f=saved"], Stage.Tree("data"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restore_without_configuration_names_a_newer_snapshot_of_restic(bool hasWork)
+    {
+        Stage.Write("data/f", "old");
+        await RunAsync("backup");
+        if (hasWork)
+            Stage.Write("data/f", "later work");
+        await SaveWithResticAsync(Stage.Place("data"));
+
+        var told = await Stage.RunAsync(
+            hasWork ? ExitCode.Failed : ExitCode.Done,
             ["restore", "--backup", "./one", "--password-file", "password", "--to", "./back"]
         );
 
         Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_failed_source_makes_only_its_own_restore_fail()
+    {
+        ConfigureJob("[data, two]", "one");
+        Stage.Write("data/f", "old");
+        Stage.Write("two/g", "of two");
+        await RunAsync("backup");
+        Directory.Delete(Stage.Place("two"), recursive: true);
+        Stage.Write("data/f", "current");
+        await Stage.RunAsync(ExitCode.Failed, "run", "backup");
+        string[] restore = ["restore", "--backup", "./one", "--password-file", "password"];
+
+        await Stage.RunAsync(ExitCode.Done, [.. restore, "data/.", "--to", "./back"]);
+        var told = await Stage.RunAsync(ExitCode.Failed, [.. restore, "two/.", "--to", "./other"]);
+
+        Assert.Equal(["f=current"], Stage.Tree("back"));
+        Assert.Contains("did not save two", told, StringComparison.Ordinal);
+    }
+
+    private void ConfigureJob(string from, string to)
+    {
+        Directory.CreateDirectory(Stage.Place("plain"));
+        var config = Stage
+            .Read("holdfast.yaml")
+            .Replace("from: data, to: one", $"from: {from}, to: {to}", StringComparison.Ordinal)
+            .Replace("jobs:", "  plain: { kind: local, path: plain }\njobs:", StringComparison.Ordinal);
+        Stage.Write("holdfast.yaml", config);
+    }
+
+    private async Task SaveWithResticAsync(params string[] paths)
+    {
+        var now = FormattableString.Invariant($"{Stage.Time.GetUtcNow().ToLocalTime():yyyy-MM-dd HH:mm:ss}");
+        await _repository.ResticAsync(["backup", "--time", now, .. paths]);
+        Stage.Time.Advance(TimeSpan.FromMinutes(1));
     }
 
     private async Task RunAsync(params string[] jobs)

@@ -273,7 +273,7 @@ public sealed class SharedRepositoryTests : IDisposable
         await _repository.ResticAsync("backup", "--time", $"{time:yyyy-MM-dd HH:mm:ss}", _repository.Place("data"));
         File.Delete(_repository.Place("data/file"));
 
-        var told = await _repository.RunAsync("restore", "data:.", "--to", "./back");
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--to", "./back");
         await _repository.RunAsync("restore", "data:file");
 
         Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
@@ -499,6 +499,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/thesis", "old");
         await _repository.RunAsync("run");
+        Stage.Write("data/notes", "later work");
         var later = Stage.Time.GetUtcNow().AddHours(1).ToLocalTime();
         var time = later.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
         await _repository.ResticAsync("backup", "--host", "renamed", "--time", time, Stage.Place("data"));

@@ -1,0 +1,107 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A snapshot that restic made of a path after the one that is restored.</summary>
+/// <param name="Part">The snapshot.</param>
+/// <param name="HasChanges">Whether it has files that the restored one lacks, or later versions.</param>
+internal sealed record LaterSnapshot(SavedPart Part, bool HasChanges)
+{
+    public string Run => Part.Found!.Snapshot.Run;
+}
+
+/// <summary>Finds such snapshots.</summary>
+/// <param name="state">The records of what is restored.</param>
+/// <param name="tree">What is restored.</param>
+/// <param name="path">The path in it.</param>
+/// <param name="time">The time of its snapshot.</param>
+internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath path, DateTimeOffset time)
+{
+    /// <summary>Whether those of other machines count.</summary>
+    public bool IsOfAnyHost { get; init; }
+
+    private RecordedCopy Own => tree.Parts[0].Copy;
+
+    /// <summary>The last one with changes, or else the last one; null if there is none.</summary>
+    /// <param name="records">The records of a repository.</param>
+    /// <param name="series">Its series.</param>
+    /// <param name="moment">Later snapshots do not count.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task<LaterSnapshot?> FindAsync(
+        IStateDb records,
+        IEnumerable<RecordedCopy> series,
+        Moment moment,
+        CancellationToken cancellation
+    )
+    {
+        var later = new List<SavedPart>();
+        foreach (var copy in series.Where(copy => Series.IsOfOtherProgram(copy.Pair.Job)))
+        {
+            if (
+                (IsOfAnyHost || Series.HostOf(copy.Pair.Job) == Series.HostOf(Own.Pair.Job))
+                && await moment.FindAsync(records, copy.Pair, cancellation) is { } found
+                && found.Snapshot.Time > time
+            )
+                later.Add(new SavedPart(copy, found));
+        }
+        if (later.Count == 0)
+            return null;
+        var names = await RecordedNames.ReadAsync(state, tree, cancellation);
+        LaterSnapshot? unchanged = null;
+        foreach (var part in later.OrderByDescending(one => one.Found!.Snapshot.Time))
+        {
+            var theirs = new SavedTree(records, [part]);
+            var theirNames = await RecordedNames.ReadAsync(records, theirs, cancellation);
+            var isAlike = SeriesChoice.AreOfOneSource(part.Copy, Own);
+            var paths = isAlike ? [path] : PathsIn(theirNames, names);
+            if (paths.Count == 0)
+                continue;
+            var files = theirs
+                .ReadAsync(Scope.Of([.. paths.Select(one => new ScopeItem(one, true))]), cancellation)
+                .Select(one => one.Row)
+                .Where(row => !row.IsDirectory);
+            TreePath? NameOf(TreePath file) => isAlike ? file : names.PathOf(theirNames.Absolute(file));
+            if (await files.AnyAsync((row, token) => IsNewAsync(row, NameOf, token), cancellation))
+                return new LaterSnapshot(part, HasChanges: true);
+            unchanged ??= new LaterSnapshot(part, HasChanges: false);
+        }
+        return unchanged;
+    }
+
+    // What another snapshot has of the path. It can be of directories above it and below it.
+    private List<TreePath> PathsIn(RecordedNames theirs, RecordedNames own)
+    {
+        string[] places = path.IsRoot && own.Places.Count > 0 ? [.. own.Places.Values] : [own.Absolute(path)];
+        var tops = theirs.Paths.DefaultIfEmpty(TreePath.Root).ToList();
+        return
+        [
+            .. from place in places.Where(place => place.StartsWith('/') && theirs.Location.StartsWith('/'))
+            let wanted = SeriesChoice.FromRoot(place)
+            from top in tops
+            let saved = SeriesChoice.FromRoot(theirs.Absolute(top))
+            let inside = saved == wanted || saved.IsBelow(wanted) ? top
+            : wanted.IsBelow(saved) ? theirs.PathOf(place)
+            : null
+            where inside is not null
+            select inside.Value,
+        ];
+    }
+
+    // A job makes no snapshot while nothing changes, so a later one mostly has the same files.
+    // A file that was moved or unpacked since has an old modification time.
+    private async ValueTask<bool> IsNewAsync(
+        BaselineEntry file,
+        Func<TreePath, TreePath?> nameOf,
+        CancellationToken cancellation
+    )
+    {
+        var since = (time - DateTimeOffset.UnixEpoch).Ticks * 100;
+        if (Math.Max(file.Source.Mtime, file.Source.Ctime) <= since)
+            return false;
+        var own = nameOf(file.Path) is { } name ? (await tree.FindAsync(name, cancellation))?.Row : null;
+        return own is null
+            || own.Source.Mtime != file.Source.Mtime
+            || (file.Kind == EntryKind.File && (own.Size, own.Source.Mode) != (file.Size, file.Source.Mode));
+    }
+}
