@@ -29,7 +29,8 @@ internal sealed class DirectoryLister(WalkSettings settings)
         {
             var error = Read(directory.Number, path, found, ref spill);
             // What was read before an error is there. It proves nothing of what was not read.
-            if (error != 0) Refuse(listing, "getdents64", error, hasNames: found.Count + _packer.Count > 0 || spill is not null);
+            listing.HasVanished = error == Errno.ENOENT && !path.IsRoot && IsRemoved(directory.Number);
+            if (error != 0 && !listing.HasVanished) Refuse(listing, "getdents64", error, hasNames: found.Count + _packer.Count > 0 || spill is not null);
             listing.Entry = WithLatestTimes(listing.Entry, directory.Number);
             if (spill is null) listing.Fill(found, _packer);
             else listing.Fill(spill, found);
@@ -40,6 +41,8 @@ internal sealed class DirectoryLister(WalkSettings settings)
             Refuse(listing, failure.Call, failure.Error);
         }
     }
+
+    private bool IsRemoved(int directory) => _root.Calls.StatX(directory, [], At.EmptyPath, EntryStat.Mask, out var stat) >= 0 && stat.Links == 0;
 
     // A directory is examined when its parent is listed. Only its times tell that names were removed since.
     private Entry WithLatestTimes(Entry entry, int directory) =>

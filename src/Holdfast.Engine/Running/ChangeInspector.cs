@@ -54,9 +54,9 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
-            if (!change.IsDirectory && await VanishedFile.IsAsync(_source, change.Path, e, cancellation)) return new Inspection(null);
+            var hasVanished = await VanishedFile.IsAsync(_source, change.Path, e, cancellation);
             // The entries of a directory are decided on separately. Without a status time the directory itself is inspected again by the next run.
-            return new Inspection(change.IsDirectory ? change with { Source = change.Source! with { Ctime = 0 } } : null, e);
+            return new Inspection(change.IsDirectory ? change with { Source = change.Source! with { Ctime = 0 } } : null, hasVanished ? null : e);
         }
     }
 

@@ -132,6 +132,30 @@ public sealed class DamagedEntryTests : IAsyncDisposable
 
     [Fact]
     [Trait("row", "N2")]
+    public async Task A_directory_that_is_deleted_just_after_its_listing_is_no_failure()
+    {
+        Build("source", "a = 1\nscratch/b = 2");
+        var scratch = At("source", "scratch");
+        Posix.SetAttribute(Posix.Join(scratch, default), "user.note", [1]);
+        var lister = 0;
+        _sourceCalls.Opened = (_, descriptor) =>
+        {
+            if (new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget == scratch) lister = Environment.CurrentManagedThreadId;
+        };
+        _sourceCalls.After = (call, _) =>
+        {
+            if (call == "Close" && lister == Environment.CurrentManagedThreadId && Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
+        };
+
+        var ended = await _lab.RunAsync();
+
+        Assert.False(Directory.Exists(scratch));
+        Assert.Equal((RunState.Succeeded, 0, 0), (ended.State, ended.Tally.Failed, ended.Tally.Changed));
+        Assert.Equal(["a = 1"], Files("destination"));
+    }
+
+    [Fact]
+    [Trait("row", "N2")]
     public async Task A_file_that_is_deleted_during_the_run_is_no_failure()
     {
         Build("source", "a = 1");

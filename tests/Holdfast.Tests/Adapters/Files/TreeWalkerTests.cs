@@ -32,6 +32,23 @@ public sealed class TreeWalkerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_that_is_removed_while_it_is_open_has_vanished()
+    {
+        var scratch = _directory.Make("scratch");
+        var calls = new InterposedCalls
+        {
+            Opened = (_, descriptor) =>
+            {
+                if (new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget == scratch) Directory.Delete(scratch);
+            },
+        };
+
+        var listed = await List(new LocalStoreOptions { Calls = calls });
+
+        Assert.Equal((TreePath.From("scratch"), true, null), (listed[^1].Path, listed[^1].IsUnexamined, listed[^1].Unlisted));
+    }
+
+    [Fact]
     public async Task A_directory_has_the_time_that_it_had_when_its_names_were_read()
     {
         var later = _directory.Make("later");
