@@ -5,7 +5,20 @@ namespace Holdfast.Adapters.Dumps;
 /// <summary>What an account of MySQL may do. Only <c>SHOW GRANTS</c> includes its active roles.</summary>
 internal sealed partial class MySqlGrants(string[] lines)
 {
-    private readonly Match[] _grants = [.. lines.Select(line => Grant().Match(line)).Where(grant => grant.Success)];
+    // The groups of a match are filled in at their first use, so threads must not share one.
+    private readonly Rule[] _grants =
+    [
+        .. from line in lines
+        let parts = Grant().Match(line).Groups
+        where parts[0].Success
+        select new Rule(
+            parts["revoke"].Success,
+            parts["what"].Value.Split(',', StringSplitOptions.TrimEntries),
+            parts["database"].Success ? parts["database"].Value.Replace("``", "`", StringComparison.Ordinal) : null,
+            parts["table"].Success ? parts["table"].Value : null,
+            parts["to"].Value
+        ),
+    ];
 
     /// <summary>Whether it has a privilege for all tables of a database, or for one of them.</summary>
     /// <param name="database">The database; null for all of them.</param>
@@ -13,20 +26,18 @@ internal sealed partial class MySqlGrants(string[] lines)
     /// <param name="table">The table; null for all of them.</param>
     public bool Has(string? database, string privilege, string? table = null)
     {
-        var general = _grants.Where(grant => !grant.Groups["table"].Success).ToList();
+        var general = _grants.Where(grant => grant.Table is null).ToList();
         var own = general.FindAll(grant => database is not null && Covers(grant, database));
-        if (own.Exists(grant => grant.Groups["revoke"].Success && Names(grant)))
+        if (own.Exists(grant => grant.Revokes && Names(grant)))
             return false;
         // Of several patterns that match a database, the server uses only one for each account or role.
-        return general.Exists(grant => !grant.Groups["database"].Success && Names(grant))
-            || own.GroupBy(grant => grant.Groups["to"].Value).Any(same => same.All(Names))
-            || _grants.Any(grant => grant.Groups["table"].Value == table && NameOf(grant) == database && Names(grant));
+        return general.Exists(grant => grant.Database is null && Names(grant))
+            || own.GroupBy(grant => grant.To).Any(same => same.All(Names))
+            || _grants.Any(grant =>
+                table is not null && grant.Table == table && grant.Database == database && Names(grant)
+            );
 
-        bool Names(Match grant) =>
-            grant
-                .Groups["what"]
-                .Value.Split(',', StringSplitOptions.TrimEntries)
-                .Any(one => one == privilege || one == "ALL PRIVILEGES");
+        bool Names(Rule grant) => grant.Privileges.Any(one => one == privilege || one == "ALL PRIVILEGES");
     }
 
     /// <summary>The table of a grant for one whole table, as it is written in SQL; null for other statements.</summary>
@@ -35,14 +46,11 @@ internal sealed partial class MySqlGrants(string[] lines)
             ? $"`{parts["database"]}`.`{parts["table"]}`"
             : null;
 
-    private static string NameOf(Match grant) =>
-        grant.Groups["database"].Value.Replace("``", "`", StringComparison.Ordinal);
-
-    private static bool Covers(Match grant, string database)
+    private static bool Covers(Rule grant, string database)
     {
         var pattern = PatternPart()
             .Replace(
-                NameOf(grant),
+                grant.Database ?? "",
                 part =>
                     part.Value switch
                     {
@@ -51,7 +59,7 @@ internal sealed partial class MySqlGrants(string[] lines)
                         var text => Regex.Escape(text[^1..]),
                     }
             );
-        return grant.Groups["database"].Success
+        return grant.Database is not null
             && Regex.IsMatch(database, $@"\A{pattern}\z", RegexOptions.Singleline | RegexOptions.NonBacktracking);
     }
 
@@ -62,4 +70,6 @@ internal sealed partial class MySqlGrants(string[] lines)
         @"^(?:GRANT|(?<revoke>REVOKE)) (?<what>[A-Z_, ]+) ON (?:\*|`(?<database>(?:[^`]|``)+)`)\.(?:\*|`(?<table>(?:[^`]|``)+)`) (?:TO|FROM) (?<to>\S+)"
     )]
     private static partial Regex Grant();
+
+    private sealed record Rule(bool Revokes, string[] Privileges, string? Database, string? Table, string To);
 }
