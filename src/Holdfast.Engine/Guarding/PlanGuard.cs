@@ -93,6 +93,9 @@ public sealed record FirstRunFacts(string Restore, long Lacking, long Older, boo
     /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
     public long Unprivileged { get; init; }
 
+    /// <summary>Saved dumps that the source lacks, or has much less of.</summary>
+    public IReadOnlyList<TreePath> Unloaded { get; init; } = [];
+
     /// <summary>The run that saved a mass change which nobody has approved; null if there is none.</summary>
     public string? MassChange { get; init; }
 
@@ -236,7 +239,7 @@ public static class PlanGuard
         var lacksDirectory = !limit.IsNone && Math.Min(directory.Files, lacking) > FewFiles;
         var lacksMany = lacksDirectory || lacking > found || Exceeds(limit, lacking, lacking + found);
         var isOlder = older > 0 || (lacking > 0 && hasOlderDirectories);
-        if (!lacksMany && !isOlder) return CheckPrivileges(plan.FirstRun.Unprivileged);
+        if (!lacksMany && !isOlder) return CheckDumps(plan.FirstRun.Unloaded) ?? CheckPrivileges(plan.FirstRun.Unprivileged);
         var doubtful = plan.FirstRun.Doubtful;
         string?[] signs =
         [
@@ -249,7 +252,15 @@ public static class PlanGuard
             + $"{(older > doubtful || (lacking > 0 && hasOlderDirectories) ? ", as if it was restored from an older copy" : "")}; nothing was changed. {plan.FirstRun.Limit}"
             + (plan.FirstRun.MassChange is { } run
                 ? $"The backup has a mass change of run {run} that nobody has approved. If you have gone back to before it, approve this run and that one. Only if that change was intended, run: {command}"
-                : $"If these are your own changes, approve the run. To get them back, run: {command}");
+                : $"If these are your own changes, approve the run. To get them back, {(plan.FirstRun.Unloaded.Count > 0 ? "load the dumps of databases, and " : "")}run: {command}");
+        return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
+    private static Refusal? CheckDumps(IReadOnlyList<TreePath> unloaded)
+    {
+        if (unloaded.Count == 0) return null;
+        var message = $"this is the first run to an existing backup, and the source has much less or nothing of {string.Join(", ", unloaded.Take((int)FewFiles))}{(unloaded.Count > FewFiles ? " and more" : "")}; nothing was changed. "
+            + "If these dumps are not loaded yet, load them: holdfast restore DESTINATION:SOURCE --to SOURCE --force. If these are your own changes, approve the run";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

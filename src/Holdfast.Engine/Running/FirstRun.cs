@@ -27,6 +27,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _writtenSince = [];
     private readonly HashSet<TreePath> _missingDirectories = [];
     private readonly HashSet<TreePath> _newDirectories = [];
+    private readonly List<Operation> _dumps = [];
     private readonly InstalledFiles _installed = new();
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
@@ -138,6 +139,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             Limit = limit,
             Doubtful = _writtenSince.Count(_older.ContainsKey),
             Unprivileged = _unprivileged,
+            Unloaded = await UnloadedDumps.FindAsync(request.Source, _dumps, _lacking.Keys, cancellation),
             MassChange = (
                 await Questions.FindMassChangeAsync(state, pair.Job, request.Destination.Facts, cancellation)
             )?.Id,
@@ -169,6 +171,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     {
         foreach (var operation in operations)
         {
+            if (operation.Source is { IsGenerated: true })
+                _dumps.Add(operation);
             if (operation is { Source: null, Baseline: { IsDirectory: true, GoneAt: 0 } })
                 _missingDirectories.Add(operation.Path);
             if (

@@ -41,7 +41,7 @@ internal static class RunningServers
             Severity.Warning,
             data,
             $"the data directory of a running {name} server: a copy of its files is not a consistent database",
-            $"exclude it, and back up the store 'db: {{ kind: {kind} }}', with 'container: NAME' if it runs in one; "
+            $"exclude its content, as with DIRECTORY/*, and back up the store 'db: {{ kind: {kind} }}', with 'container: NAME' if it runs in one; "
                 + "see docs/guides/database-servers.md"
         );
     }

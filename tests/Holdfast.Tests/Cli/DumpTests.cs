@@ -18,6 +18,12 @@ public sealed class DumpTests : IDisposable
     private readonly TempDirectory _directory = new();
     private string _stop = "";
 
+    public DumpTests()
+    {
+        File.WriteAllText(Place("password"), "secret");
+        File.SetUnixFileMode(Place("password"), UnixFileMode.UserRead);
+    }
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public void Dispose()
@@ -845,6 +851,45 @@ public sealed class DumpTests : IDisposable
     }
 
     [Theory]
+    [InlineData("", false)]
+    [InlineData(Repository, false)]
+    [InlineData(Repository, true)]
+    [Trait("lane", "slow")]
+    public async Task A_run_before_the_dumps_are_loaded_hides_no_database(string format, bool hasState)
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create database app");
+        Psql(server, "postgres", "create database wiki");
+        Psql(server, "app", "create table t as select generate_series(1, 2000) n");
+        Psql(server, "wiki", "create table t as select 1");
+        Configure($"kind: postgres, host: {server}", format: format);
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "drop database wiki");
+        Psql(server, "app", "truncate t");
+        if (!hasState)
+            Directory.Delete(Place("state"), recursive: true);
+
+        var told = await RunAsync(hasState, "run", "j");
+        told += await RunAsync(!hasState, "restore", "disk:.", "--to", "db", "--force");
+        if (hasState)
+            await RunAsync(
+                true,
+                "restore",
+                "disk:.",
+                "--to",
+                "db",
+                "--force",
+                "--at",
+                told.Split("--at ")[^1].Split()[0]
+            );
+        await RunAsync(true, "run", "j");
+
+        Assert.Contains("app.sql", told, StringComparison.Ordinal);
+        Assert.Contains("wiki.sql", told, StringComparison.Ordinal);
+        Assert.Equal(("2000", "1"), (Psql(server, "app", "select count(*) from t"), Psql(server, "wiki", "table t")));
+    }
+
+    [Theory]
     [InlineData("", "")]
     [InlineData("", ", keep: { daily: 1 }")]
     [InlineData(Repository, "")]
@@ -1007,8 +1052,6 @@ public sealed class DumpTests : IDisposable
     // As in the daemon, its jobs can run at the same time.
     private HoldfastProcess Open(Func<StoreSettings, StoreSettings>? adjust = null)
     {
-        File.WriteAllText(Place("password"), "secret");
-        File.SetUnixFileMode(Place("password"), UnixFileMode.UserRead);
         var time = TimeProvider.System;
         return HoldfastProcess.Open(
             LoadConfig(),

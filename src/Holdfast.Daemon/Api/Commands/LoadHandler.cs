@@ -101,6 +101,15 @@ internal static class LoadHandler
                 else
                     await call.Sink.OutputAsync($"Note: {finding.Message}", token);
             }
+            if (call.Option("at") is null or SnapshotNames.Last)
+                gaps.AddRange(
+                    await EarlierDumps.DescribeAsync(
+                        records,
+                        past.Tree,
+                        found is [var one] && one.Path.Parent != request.Path ? one.Path : request.Path,
+                        token
+                    )
+                );
             foreach (var gap in gaps)
                 await call.Sink.ErrorAsync($"{target}: {gap}", token);
             if (call.Has("dry-run"))
