@@ -176,7 +176,7 @@ internal sealed class SeriesImport(
         snapshot = (await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation))[0];
         snapshot = snapshot with
         {
-            IsDoubtful = damage is not null || file.WasCutTo(snapshot.Bytes),
+            IsDoubtful = damage is not null || await WasCutAsync(file, snapshot.Bytes, cancellation),
             IsComplete = isComplete,
             Consistency = isComplete && file.Own is { } own ? own.Consistency : default,
             IsPinned = file.Tags.Contains(SnapshotFile.PinnedTag) || file.IsPinnedByTag,
@@ -197,6 +197,36 @@ internal sealed class SeriesImport(
             );
         }
         return snapshot;
+    }
+
+    // The record lacks what cannot be restored, so the tree decides about snapshots of restic.
+    private async Task<bool> WasCutAsync(SnapshotFile file, long recorded, CancellationToken cancellation) =>
+        file.WasCutTo(recorded)
+        || (
+            file.Own is null
+            && (
+                file.IsRepaired
+                || (
+                    file.FindOriginalBytes() is { } bytes
+                    && bytes > recorded
+                    && bytes > await CountBytesAsync(file.Tree, cancellation)
+                )
+            )
+        );
+
+    private async Task<long> CountBytesAsync(ObjectId top, CancellationToken cancellation)
+    {
+        var (trees, bytes) = (new Stack<ObjectId>([top]), 0L);
+        while (trees.TryPop(out var tree))
+        {
+            foreach (var node in await reader.ReadTreeAsync(tree, cancellation))
+            {
+                bytes += node.Type == NodeTypes.File ? node.Size : 0;
+                if (node.Subtree is { } inner)
+                    trees.Push(inner);
+            }
+        }
+        return bytes;
     }
 
     private async Task<CatalogRun> RunOfAsync(SnapshotFile file, CancellationToken cancellation)

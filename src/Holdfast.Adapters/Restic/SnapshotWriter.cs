@@ -47,6 +47,9 @@ internal sealed class SnapshotWriter(
         var row = await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
         _names = row?.Extra?.Names;
         var node = row is null ? NodeRows.Directory([]) : NodeRows.ToNode(row, [], _names)!;
+        // A list has no place for the directories above its sources, so its own one must protect as they did.
+        if (_names is { } top && SourceList.Is(top.Location) && top.Above.Values.Any(IsClosed))
+            node.Mode &= ~Modes.O77;
         if (parent is null || !await TryChangeAsync(node, parent, cancellation))
             await BuildAsync(node, cancellation);
         var (editor, names) = (
@@ -66,6 +69,9 @@ internal sealed class SnapshotWriter(
         }
     }
 
+    private static bool IsClosed(FilePermissions directory) =>
+        (directory.Mode & Modes.O111) != Modes.O111 || directory.AccessList.Count > 0;
+
     // restic gives the directories above a source these owners and modes when it restores to their places.
     private static Node DirectoryAbove(string? path, long mtime)
     {
@@ -79,7 +85,11 @@ internal sealed class SnapshotWriter(
         try
         {
             if (path is not null && PermissionReader.Read(path, most: 1, levels: 0)[0].Permissions is var own)
+            {
                 (node.Uid, node.Gid, node.Mode) = ((uint)own.Owner, (uint)own.Group, own.Mode);
+                if (own.AccessList.Count > 0)
+                    node.Attributes = [new(Acl.Access, [.. Acl.Encode(own.AccessList)])];
+            }
         }
         catch (IOException)
         {

@@ -117,6 +117,13 @@ internal sealed record SnapshotFile
         && !HasDeletedFiles
         && !(FindTotal("total_bytes_processed") <= bytes);
 
+    /// <summary>Whether restic says that it has repaired it, which leaves out what was damaged.</summary>
+    public bool IsRepaired => Tags.Contains("repaired");
+
+    /// <summary>The bytes that it had when it was made, if it was written again since; otherwise null.</summary>
+    public long? FindOriginalBytes() =>
+        !HasDeletedFiles && JsonNode.Parse(Others)?["original"] is not null ? FindTotal("total_bytes_processed") : null;
+
     /// <summary>The id of a run that another program has made.</summary>
     public static string RunOf(DateTimeOffset time, ObjectId id) =>
         string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyyMMdd-HHmmss}-{id.Abbreviated}");

@@ -1,4 +1,7 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -427,6 +430,54 @@ public sealed class SeveralSeriesTests : IDisposable
         );
 
         Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("doubtful", "repair", "snapshots", "--forget")]
+    [InlineData("doubtful", "repair", "snapshots")]
+    [InlineData("exact", "tag", "--add", "mine")]
+    [Trait("lane", "slow")]
+    public async Task A_snapshot_of_restic_is_doubtful_once_a_repair_has_cut_it(string state, params string[] command)
+    {
+        _repository.WriteNoise("file", 300_000);
+        await _repository.CurrentResticAsync("init");
+        await _repository.CurrentResticAsync("backup", Stage.Place("data"));
+        if (command[0] == "repair")
+            File.Delete(_repository.Files("data")[0]);
+        await _repository.CurrentResticAsync("repair", "index");
+        await _repository.CurrentResticAsync(command);
+
+        var listed = BackupFixture.Rows(await WithBackupAsync("snapshots", "--json"));
+
+        Assert.Contains(state, listed.Select(row => $"{row.GetProperty("state")}"));
+    }
+
+    [Theory]
+    [InlineData("data", "")]
+    [InlineData("[data, two]", "/data+two")]
+    public async Task What_restic_restores_is_protected_as_by_the_directory_above_the_source(string from, string top)
+    {
+        ConfigureJob(from, "one");
+        Stage.Write("data/f", "private");
+        Stage.Write("two/g", "of two");
+        var above = Stage.Place("").TrimEnd('/');
+        AccessListEntry[] list =
+        [
+            new(AccessSubject.Owner, (AccessKinds)7, -1),
+            new(AccessSubject.User, (AccessKinds)7, 1234),
+            new(AccessSubject.OwningGroup, AccessKinds.None, -1),
+            new(AccessSubject.Mask, (AccessKinds)7, -1),
+            new(AccessSubject.Others, AccessKinds.None, -1),
+        ];
+        Posix.SetAttribute(Posix.Join(above, default), Acl.Access, Acl.Encode(list));
+        await RunAsync("backup");
+
+        await _repository.ResticAsync("restore", "latest", "--target", "back");
+
+        var restored = PermissionReader.Read(Stage.Place("back") + (top == "" ? above : top), most: 1, levels: 0)[0];
+        Assert.False(
+            restored.Permissions.Allows(new ProcessIdentity(4242, restored.Permissions.Group, []), AccessKinds.Enter)
+        );
     }
 
     [Fact]
