@@ -123,11 +123,25 @@ internal sealed class ServiceInstaller(CommandContext context, IProcessRunner ru
         await DoAsync("reload systemd units", () => _systemd.AskAsync(["daemon-reload"], cancellation));
         await DoAsync($"enable {ServiceLayout.Unit}", () => _systemd.AskAsync(["enable", "--quiet", ServiceLayout.Unit], cancellation));
         await DoAsync($"start {ServiceLayout.Unit}", () => _systemd.AskAsync([isNew ? "restart" : "start", ServiceLayout.Unit], cancellation));
-        // A reload waits for current runs.
-        if (!isNew) await DoAsync("apply the configuration", () => _systemd.AskAsync(["reload", "--no-block", ServiceLayout.Unit], cancellation));
+        if (!isNew) await ReloadAsync(cancellation);
         if (AppliesChanges ?? File.Exists(layout.ApplyPathFile))
             await DoAsync($"start {Path.GetFileName(layout.ApplyPathFile)}", () => _systemd.AskAsync(["enable", "--now", "--quiet", Path.GetFileName(layout.ApplyPathFile)], cancellation));
         if (!isDryRun) screen.Line("Show its status with 'holdfast service status', and its log with 'journalctl -u holdfast'");
+    }
+
+    // A reload waits for current runs, which can take hours. It goes on without this command.
+    private async Task ReloadAsync(CancellationToken cancellation)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience.CancelAfter(TimeSpan.FromSeconds(15));
+        try
+        {
+            await DoAsync("apply the configuration", () => _systemd.AskAsync(["reload", ServiceLayout.Unit], patience.Token));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            screen.Line("The service keeps its previous configuration until its current runs have ended");
+        }
     }
 
     private async Task ProgramAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellation)

@@ -76,7 +76,7 @@ public sealed class ServiceInstallerTests : IDisposable
 
         Assert.DoesNotContain(_runner.Asked, asked => asked.StartsWith("useradd", StringComparison.Ordinal) || asked.Contains("restart", StringComparison.Ordinal));
         Assert.Contains("systemctl start holdfast.service", _runner.Asked);
-        Assert.Contains("systemctl reload --no-block holdfast.service", _runner.Asked);
+        Assert.Contains("systemctl reload holdfast.service", _runner.Asked);
     }
 
     [Fact]
