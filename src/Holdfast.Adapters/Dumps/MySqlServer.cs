@@ -109,7 +109,7 @@ internal sealed partial class MySqlServer(ServerAccess options, string? password
                     new(
                         file,
                         $"the view {view} does not work, and cannot be dumped",
-                        "correct or drop it",
+                        "correct or drop it; if it calls a stored function, grant the account EXECUTE",
                         HasRest: true
                     )
                 );
