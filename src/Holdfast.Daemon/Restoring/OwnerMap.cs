@@ -340,7 +340,7 @@ internal sealed class OwnerMap
         if ($"{to.Facts.Location.TrimEnd('/')}/{name}" != $"/{PasswordFile}")
             return _recorded.LocationOf(path) == "/";
         // A restore of all sources gives the others the new numbers.
-        (_replacesAccounts, _isAlone) = (request.Force, !request.IsOfAllSources);
+        (_replacesAccounts, _isAlone) = (request.Force, !request.IsOfAllSources || _recorded.Paths.Count > 0);
         return request.Force || await to.StatAsync(name, cancellation) is null;
     }
 

@@ -58,6 +58,7 @@ internal sealed record SavedPlace(
             let one = request with
             {
                 Path = path,
+                IsOfAllSources = request.IsEverything && recorded.Paths.Count > 1,
             }
             from part in one.ForStoresOf(source)
             let location = places[part.Store]

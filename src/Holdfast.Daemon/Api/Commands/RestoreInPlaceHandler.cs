@@ -73,11 +73,13 @@ internal static class RestoreInPlaceHandler
             return exit;
         foreach (var place in restored.Where(one => one.Directory != one.Location))
             exit = RunHandler.Worse(exit, await LinkAsync(call, place.Location, place.Directory, cancellation));
-        var lists = restored.Where(one => request.IsEverything && SourceList.Is(one.Recorded.Location));
+        var lists = restored.Where(one =>
+            request.IsEverything && (SourceList.Is(one.Recorded.Location) || one.Recorded.Paths.Count > 1)
+        );
         foreach (var list in lists.GroupBy(one => one.Tree))
         {
-            var directories = list.ToDictionary(one => one.Name, one => one.Directory, StringComparer.Ordinal);
-            var separate = await SourceLinks.JoinAsync(list.Key, directories, cancellation);
+            var parts = list.Select(one => (one.Request.Path, one.Request.Top, one.Directory));
+            var separate = await SourceLinks.JoinPartsAsync(list.Key, parts, cancellation);
             exit = await CopyChoice.WithSeparateAsync(call, exit, separate, cancellation);
         }
         return exit;

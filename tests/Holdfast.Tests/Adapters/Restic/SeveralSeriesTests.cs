@@ -160,6 +160,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/f", "of data");
         Stage.Write("two/in/g", "of two");
+        Posix.Link(Bytes("data/f"), Bytes("two/link"));
         await _repository.ResticAsync("init");
         await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"), Stage.Place("two/in"));
         Directory.Delete(Stage.Place("data"), recursive: true);
@@ -168,7 +169,26 @@ public sealed class SeveralSeriesTests : IDisposable
         await WithBackupAsync("restore", "--in-place");
 
         Assert.Equal(["f=of data"], Stage.Tree("data"));
-        Assert.Equal(["in/g=of two"], Stage.Tree("two"));
+        Assert.Equal(["in/g=of two", "link=of data"], Stage.Tree("two"));
+        Assert.Equal(Posix.Lstat(Bytes("data/f"))!.Inode, Posix.Lstat(Bytes("two/link"))!.Inode);
+
+        byte[] Bytes(string path) => Posix.Join(Stage.Place(path), default);
+    }
+
+    [Theory]
+    [InlineData("data", "--in-place")]
+    [InlineData("back", "--to=./back")]
+    public async Task A_directory_whose_mode_restic_has_not_saved_comes_back_closed(string place, string target)
+    {
+        Stage.Write("data/f", "private");
+        await _repository.ResticAsync("init");
+        _repository.ResticDirectory = "data";
+        await _repository.ResticAsync("backup", ".");
+        Directory.Delete(Stage.Place("data"), recursive: true);
+
+        await WithBackupAsync("restore", target);
+
+        Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(Stage.Place(place)));
     }
 
     [Fact]
