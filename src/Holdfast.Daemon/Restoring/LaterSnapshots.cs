@@ -72,7 +72,10 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     // What another snapshot has of the path. It can be of directories above it and below it.
     private List<TreePath> PathsIn(RecordedNames theirs, RecordedNames own)
     {
-        string[] places = path.IsRoot && own.Places.Count > 0 ? [.. own.Places.Values] : [own.Absolute(path)];
+        var places =
+            path.IsRoot && own.Places.Count > 0
+                ? own.Places.Values
+                : (path.IsRoot ? own.Paths : []).DefaultIfEmpty(path).Select(own.Absolute);
         var tops = theirs.Paths.DefaultIfEmpty(TreePath.Root).ToList();
         return
         [

@@ -501,6 +501,29 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_later_snapshot_of_another_path_is_none_of_this_directory()
+    {
+        Stage.Write("data/f", "a file by itself");
+        Stage.Write("two/g", "of two");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data/f"));
+        await _repository.ResticAsync("backup", "--host", "other", Stage.Place("two"));
+
+        var (_, told) = await Stage.TryAsync(
+            "restore",
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--to",
+            "./back"
+        );
+
+        Assert.Contains("also has those of restic@other", told, StringComparison.Ordinal);
+        Assert.DoesNotContain("a newer snapshot of this directory", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_failed_source_makes_only_its_own_restore_fail()
     {
         ConfigureJob("[data, two]", "one");
