@@ -33,6 +33,9 @@ internal sealed class SelfMounts(ISystemCalls calls, int root)
     /// <summary>The innermost one that is a path or is above it; null for none.</summary>
     public TreePath? Around(TreePath path) => Find(_known, path) ?? Find(Read(), path);
 
+    /// <summary>Whether a path that was listed or opened is in one. It does not read the mount table again.</summary>
+    public bool Contains(TreePath path) => Find(_known, path) is not null;
+
     private static TreePath? Find(HashSet<TreePath> mounts, TreePath path) =>
         path.AndAbove().Where(mounts.Contains).Select(one => (TreePath?)one).MaxBy(one => one!.Value.Depth);
 

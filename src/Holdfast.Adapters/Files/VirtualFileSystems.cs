@@ -49,7 +49,7 @@ internal static class VirtualFileSystems
         var all = mounts.Split('\n').Select(line => line.Split(' ')).Where(fields => fields.Length > 7).ToList();
         if (all.FindLast(fields => MountPoints.Unescape(fields[4]) == place) is not [_, _, _, _, var point, ..] mount) return false;
         var type = mount[Array.IndexOf(mount, "-") + 1];
-        // Elsewhere, an overlay or memory may hold somebody's files.
+        // At other mount points, an overlay or a tmpfs may contain user data.
         if (IsVirtual(type, point) && (point == "/tmp" || MemoryPlaces.Append("/snap/").Any(above => point.StartsWith(above, StringComparison.Ordinal)))) return true;
         return SelfMounts.In(mounts).Contains(place);
     }

@@ -129,7 +129,7 @@ internal sealed class ServiceInstaller(CommandContext context, IProcessRunner ru
         if (!isDryRun) screen.Line("Show its status with 'holdfast service status', and its log with 'journalctl -u holdfast'");
     }
 
-    // A reload waits for current runs, which can take hours. It goes on without this command.
+    // A reload waits for current runs, which can take hours. systemd completes it after this timeout too.
     private async Task ReloadAsync(CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

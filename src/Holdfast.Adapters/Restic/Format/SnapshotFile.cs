@@ -94,7 +94,7 @@ internal sealed record SnapshotFile
     public bool HasDeletedFiles =>
         Own is null && Paths.Count == 1 && Tags.Contains(OwnTag) && Tags.Contains(Series.Deleted);
 
-    /// <summary>Whether somebody has used restic to tag it as pinned, or to take the tag of Holdfast away.</summary>
+    /// <summary>Whether restic was used to add the tag <c>pinned</c>, or to remove the tag <c>holdfast</c>.</summary>
     public bool IsPinnedByTag => Own is { IsPinned: false } && (Tags.Contains(PinnedTag) || !Tags.Contains(OwnTag));
 
     // 'restic forget' groups snapshots by the text of their paths, and keeps the last of each group.

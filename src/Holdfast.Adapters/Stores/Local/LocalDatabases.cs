@@ -87,7 +87,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     {
         if (tree.Root.Frozen?.Locate(file.Path) is not var (snapshot, inside))
         {
-            var mounts = tree.Root.SelfMounts?.Around(file.Path) is null ? tree.Root.Mounts : MountRule.Include;
+            var mounts = tree.Root.SelfMounts?.Contains(file.Path) == true ? MountRule.Include : tree.Root.Mounts;
             return new DatabasePlace(root, mounts, file.Path, file.Inode, size);
         }
         var top = System.Text.Encoding.UTF8.GetString(MountPoints.PlaceOf(tree.Calls, snapshot.Number));
