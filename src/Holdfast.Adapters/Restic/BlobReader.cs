@@ -65,7 +65,9 @@ internal sealed class BlobReader(Repository repository) : IAsyncDisposable
     public async ValueTask<List<Node>> ReadTreeAsync(ObjectId id, CancellationToken cancellation)
     {
         using var plain = await ReadAsync(new Blob(id, IsTree: true), null, cancellation);
-        return TreeFormat.Read(plain.Bytes.ToArray());
+        var nodes = TreeFormat.Read(plain.Bytes.ToArray());
+        nodes.RemoveAll(NodeRows.IsEmptyLog);
+        return nodes;
     }
 
     /// <summary>The length of a piece of a file; null if the index does not have it.</summary>

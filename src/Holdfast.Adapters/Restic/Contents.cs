@@ -34,6 +34,15 @@ internal sealed class Contents(Repository repository)
         return ContentKey.From(id.Bytes);
     }
 
+    /// <summary>The hash of a content; null if it has several blobs, whose ids do not tell it.</summary>
+    public static ContentHash? HashOf(IReadOnlyList<ObjectId> blobs) =>
+        blobs switch
+        {
+            [] => ContentHash.Empty,
+            [var only] => new ContentHash(HashKind.Sha256, only.Bytes.ToArray()),
+            _ => null,
+        };
+
     /// <summary>The key of a content, by which it is found from now on.</summary>
     public ContentKey Add(IReadOnlyList<ObjectId> blobs)
     {

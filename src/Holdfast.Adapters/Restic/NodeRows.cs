@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
@@ -14,9 +15,12 @@ internal static class NodeRows
 {
     // Three lines follow: further metadata as JSON; the hash of a file with several blobs, and its flaws; and headers.
     private const string Mark = "holdfast 1\n";
+    private const int MaxName = 255;
     private const string Malformed = "malformed";
     private const string Torn = "torn";
     private const string Unfinished = "unfinished";
+    private const string HadLog = "had-log";
+    private static readonly byte[] EmptyLog = Encoding.UTF8.GetBytes($"{Mark}\n empty-log\n");
 
     /// <summary>A directory of which only the name is known.</summary>
     public static Node Directory(ReadOnlySpan<byte> name) =>
@@ -89,7 +93,7 @@ internal static class NodeRows
             Path = path,
             Kind = kind,
             Size = kind == EntryKind.File ? node.Size : 0,
-            Hash = kind == EntryKind.File ? hash ?? HashOf(node.Content) : null,
+            Hash = kind == EntryKind.File ? hash ?? Contents.HashOf(node.Content) : null,
             Target = target,
             Headers = headers,
             XattrDigest = attributes.Digest(),
@@ -99,7 +103,8 @@ internal static class NodeRows
                 | UncopiedAttributes.AclChecked
                 | UncopiedAttributes.ExtraChecked
                 | (flaws.Contains(Malformed) ? UncopiedAttributes.Malformed : 0)
-                | (flaws.Contains(Torn) ? UncopiedAttributes.Torn : 0),
+                | (flaws.Contains(Torn) ? UncopiedAttributes.Torn : 0)
+                | (flaws.Contains(HadLog) ? UncopiedAttributes.HadLog : 0),
             Source = source,
             Destination = source with { Inode = key.Inode, Ctime = key.Ctime },
             Links = node.IsDirectory ? 1 : (int)Math.Clamp(node.Links, 1, int.MaxValue),
@@ -107,16 +112,52 @@ internal static class NodeRows
         return flaws.Contains(Unfinished) ? row.Unfinished() : row;
     }
 
+    /// <summary>Whether what Holdfast has added to a node can be parsed.</summary>
+    public static bool IsReadable(Node node)
+    {
+        try
+        {
+            if (node is { Target.Length: > 0, Type: not NodeTypes.Symlink })
+                ReadFurther(node.Target);
+            return true;
+        }
+        catch (DamageException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The metadata of a node; null for what cannot be restored.</summary>
     public static Entry? ToEntry(Node node) => ToRow(TreePath.Root, node, default)?.AsSaved();
 
-    private static ContentHash? HashOf(IReadOnlyList<ObjectId> content) =>
-        content switch
-        {
-            [] => ContentHash.Empty,
-            [var only] => new ContentHash(HashKind.Sha256, only.Bytes.ToArray()),
-            _ => null,
-        };
+    /// <summary>
+    /// An empty log for a database that had one; otherwise null. When restic restores the database in place, this
+    /// overwrites the later log there, which SQLite would apply to it.
+    /// </summary>
+    public static Node? EmptyLogOf(Node node) =>
+        node is { Type: NodeTypes.File, Target.Length: > 0 }
+        && node.Name.Length + DatabaseFiles.Log.Length <= MaxName
+        && node.Target.AsSpan().IndexOf("had-log"u8) >= 0
+        && ToRow(TreePath.Root, node, default)!.HadLog
+            ? new Node
+            {
+                Name = [.. node.Name, .. DatabaseFiles.Log],
+                Type = NodeTypes.File,
+                Mode = node.Mode & Modes.O777,
+                Mtime = node.Mtime,
+                Ctime = node.Ctime,
+                Uid = node.Uid,
+                Gid = node.Gid,
+                User = node.User,
+                Group = node.Group,
+                Links = 1,
+                Attributes = node.Attributes,
+                Target = EmptyLog,
+            }
+            : null;
+
+    /// <summary>Whether it is such a log, which is no entry of the source.</summary>
+    public static bool IsEmptyLog(Node node) => node.Type == NodeTypes.File && node.Target.SequenceEqual(EmptyLog);
 
     private static string? TypeOf(EntryKind kind, SpecialFile? special) =>
         (kind, special?.Type) switch
@@ -174,6 +215,8 @@ internal static class NodeRows
             yield return Malformed;
         if (row.IsTorn)
             yield return Torn;
+        if (row.HadLog)
+            yield return HadLog;
         if (row is { Kind: EntryKind.File, IsUnfinished: true })
             yield return Unfinished;
     }

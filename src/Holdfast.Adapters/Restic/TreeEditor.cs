@@ -58,6 +58,9 @@ internal sealed class TreeEditor(BlobReader reader, BlobWriter writer, Node top)
     {
         if (directory.Draft is not { } nodes)
             return directory.Subtree ??= _empty ??= await writer.SaveAsync(true, TreeFormat.Write([]), cancellation);
+        var logs = nodes.Select(NodeRows.EmptyLogOf).OfType<Node>().ToList();
+        if (logs.Count > 0)
+            nodes = [.. nodes.Concat(logs).DistinctBy(node => TreePath.Trusted(node.Name))];
         nodes.Sort(static (left, right) => left.Name.AsSpan().SequenceCompareTo(right.Name));
         foreach (var node in nodes.Where(node => node.IsDirectory))
             await SaveAsync(node, cancellation);

@@ -41,6 +41,8 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry before, En
                 await captured.CompleteAsync(cancellation);
                 throw new CaptureException(CaptureFault.Damaged, $"it ends after {_offset} of {captured.Size} bytes");
             }
+            if (_offset == 0 && read > DatabaseFiles.FormatAt && buffer.Span[DatabaseFiles.FormatAt] == DatabaseFiles.LogFormat)
+                Entry = Entry with { Uncopied = Entry.Uncopied | UncopiedAttributes.HadLog };
             _offset += read;
             return new ContentBlock(read, 0);
         }

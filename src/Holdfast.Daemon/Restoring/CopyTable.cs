@@ -111,7 +111,7 @@ internal sealed class CopyTable(TreePath path)
         await foreach (var (copy, saved, snapshot) in new SavedVersions(state, where).ListAsync(cancellation))
         {
             var (row, modified) = (saved.Row, Moment(saved.Row.Source.Mtime));
-            var isPresent = _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
+            var isPresent = saved.Until == 0 && _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
             if (isPresent || !(Series.IsRepository(copy.Pair.DestinationUuid) || await IsElsewhereAsync(state, copy.Pair, row, cancellation))) continue;
             var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
             yield return new CopyRow

@@ -8,13 +8,16 @@ namespace Holdfast.Engine.Abstractions;
 public abstract class ContentReader(Entry entry) : IContentReader
 {
     /// <inheritdoc/>
-    public Entry Entry => entry;
+    public Entry Entry { get; protected set; } = entry;
+
+    /// <inheritdoc/>
+    public virtual ContentHash? CheckedHash => null;
 
     /// <inheritdoc/>
     public abstract ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation);
 
     /// <inheritdoc/>
-    public virtual ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(entry);
+    public virtual ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(Entry);
 
     /// <inheritdoc/>
     public virtual void Salvage(DamagedRanges damage) { }

@@ -148,6 +148,9 @@ public interface IContentReader : IAsyncDisposable
     /// <summary>The reader whose content this one passes on unchanged, up to the size in <see cref="Entry"/>; itself if it changes the content.</summary>
     IContentReader Origin => this;
 
+    /// <summary>The hash that the reader itself checks before it returns anything, unless it salvages; null for none.</summary>
+    ContentHash? CheckedHash => null;
+
     /// <summary>
     /// Makes the reader go on after damage, if it can: it returns zeros for what is lost, and compares no hashes.
     /// Called before the first read.

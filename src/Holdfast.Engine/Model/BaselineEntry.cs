@@ -67,6 +67,9 @@ public sealed record BaselineEntry
     /// <summary>See <see cref="UncopiedAttributes.Torn"/>.</summary>
     public bool IsTorn => (Uncopied & UncopiedAttributes.Torn) != 0;
 
+    /// <summary>See <see cref="UncopiedAttributes.HadLog"/>.</summary>
+    public bool HadLog => (Uncopied & UncopiedAttributes.HadLog) != 0;
+
     /// <summary>Whether programs may be unable to use the content, so that the last other one must stay.</summary>
     public bool IsInconsistent => IsMalformed || IsTorn;
 

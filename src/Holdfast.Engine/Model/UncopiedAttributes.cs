@@ -43,6 +43,12 @@ public enum UncopiedAttributes
     /// <summary>In records: the file kept changing while it was read, so its content is a mixture of several moments.</summary>
     Torn = 512,
 
+    /// <summary>In records: the file was a database in WAL mode and in use, and its content includes the log.</summary>
+    HadLog = 1024,
+
+    /// <summary>What is known of a content, and stays with it when only the metadata changes.</summary>
+    OfContent = Malformed | HadLog,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred | SourceDiffers | Torn,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | OfContent | Inferred | SourceDiffers | Torn,
 }

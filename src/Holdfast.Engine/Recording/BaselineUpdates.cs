@@ -19,7 +19,7 @@ public static class BaselineUpdates
             XattrDigest = source.Xattrs!.Digest(),
             Extra = ExtraMetadata.Of(source.Xattrs, source, row.Extra),
             Uncopied = UncopiedOf(source, source.Xattrs, row)
-                | (source.IsFile ? row.Uncopied & (UncopiedAttributes.Unverified | UncopiedAttributes.Malformed) : UncopiedAttributes.None),
+                | (source.IsFile ? row.Uncopied & (UncopiedAttributes.Unverified | UncopiedAttributes.OfContent) : UncopiedAttributes.None),
         };
     }
 
@@ -95,7 +95,7 @@ public static class BaselineUpdates
             Headers = source.Headers,
             XattrDigest = attributes?.Digest() ?? operation.Baseline?.XattrDigest ?? default,
             Extra = ExtraMetadata.Of(attributes, source, operation.Baseline?.Extra),
-            Uncopied = UncopiedOf(source, attributes, operation.Baseline) | DoubtOf(outcome) | ((source.Uncopied | ofContent) & UncopiedAttributes.Malformed)
+            Uncopied = UncopiedOf(source, attributes, operation.Baseline) | DoubtOf(outcome) | ((source.Uncopied | ofContent) & UncopiedAttributes.OfContent)
                 | (source.Uncopied & UncopiedAttributes.Torn),
             Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),
@@ -111,7 +111,7 @@ public static class BaselineUpdates
     {
         if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : Checked);
         if (known is null) return UncopiedAttributes.None;
-        return known.Uncopied & ~(UncopiedAttributes.Malformed | UncopiedAttributes.Inferred | UncopiedAttributes.SourceDiffers | UncopiedAttributes.Torn) & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
+        return known.Uncopied & ~(UncopiedAttributes.OfContent | UncopiedAttributes.Inferred | UncopiedAttributes.SourceDiffers | UncopiedAttributes.Torn) & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
     }
 
     // A hash from a doubtful catalog proves nothing until the source was read.

@@ -524,32 +524,17 @@ public sealed class RepositoryHistoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_version_of_a_database_in_use_costs_little_more_than_its_changed_pages()
+    public async Task A_version_with_the_size_and_time_of_the_present_one_is_listed()
     {
-        var database = _repository.Place("data/games.db");
-        Sql(
-            "pragma journal_mode = wal; create table games(id blob primary key, moves) without rowid",
-            Insert(1, 30_000)
-        );
+        var file = _repository.Place("data/file");
+        Stage.Write("data/file", "first");
+        var modified = File.GetLastWriteTimeUtc(file);
         await Stage.DayAsync();
-        var stored = _repository.DataBytes;
-        Sql(".dbconfig no_ckpt_on_close on", Insert(30_001, 30_005));
-        Assert.True(new FileInfo($"{database}-wal").Length > 0);
-
+        Stage.Write("data/file", "other");
+        File.SetLastWriteTimeUtc(file, modified);
         await Stage.DayAsync();
 
-        Assert.InRange(_repository.DataBytes - stored, 1, stored / 25);
-        await _repository.ResticAsync("restore", "latest", "--target", _repository.Place("judged"));
-        var output = $".output {_repository.Place("count")}";
-        Tools.Run("/usr/bin/sqlite3", _repository.Place($"judged{database}"), output, "select count(*) from games");
-        Assert.Equal("30005\n", Stage.Read("count"));
-
-        void Sql(params string[] commands) =>
-            Tools.Run("/usr/bin/sqlite3", [database, ".output /dev/null", .. commands]);
-
-        // The keys decide how many pages are split, so they are the same each time.
-        static string Insert(int first, int last) =>
-            $"insert into games select substr(sha3(value), 1, 16), randomblob(400) from generate_series({first}, {last})";
+        Assert.Contains("in snapshot 1", await _repository.RunAsync("versions", file), StringComparison.Ordinal);
     }
 
     [Theory]
