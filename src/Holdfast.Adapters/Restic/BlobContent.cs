@@ -41,6 +41,8 @@ internal sealed class BlobContent(
             Advice = "'holdfast versions' shows other copies",
         };
 
+    public override ContentHash? CheckedHash => Contents.HashOf(blobs);
+
     public override void Salvage(DamagedRanges damage) => _salvaged = damage;
 
     public override bool TryResume(EarlierDownload earlier)

@@ -15,6 +15,9 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
 {
     private const int PackSize = 24 << 20;
     private const int SmallestPack = 4 << 20;
+
+    // Trees are few, and are written when the most memory is in use.
+    private const int TreePackSize = 6 << 20;
     private const int SmallestSplit = 512 << 10;
     private const int PacksBeforeGrowth = 64;
     private const int MaxUploads = 2;
@@ -110,9 +113,10 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
                 return Task.WhenAny(_uploads);
             if (!_unindexed.Add(blob.Blob))
                 return null;
-            var pack = _open[kind] ??= new OpenPack(_buffers.TryPop(out var unused) ? unused : []);
+            var most = blob.Blob.IsTree ? TreePackSize : PackSize;
+            var pack = _open[kind] ??= new OpenPack(_buffers.TryPop(out var unused) ? unused : [], most);
             pack.Add(blob, stored);
-            if (pack.Length >= _packSize || pack.Blobs.Count >= PackFormat.MaxBlobs)
+            if (pack.Length >= Math.Min(_packSize, most) || pack.Blobs.Count >= PackFormat.MaxBlobs)
                 Seal(kind);
             return null;
         }
@@ -172,7 +176,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
             _packSize *= 2;
     }
 
-    private sealed class OpenPack(byte[] bytes)
+    private sealed class OpenPack(byte[] bytes, int most)
     {
         private const int Small = 1 << 20;
 
@@ -191,7 +195,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         /// <summary>Another pack with some of its blobs.</summary>
         public OpenPack With(IEnumerable<PackedBlob> some)
         {
-            var pack = new OpenPack([]);
+            var pack = new OpenPack([], most);
             foreach (var blob in some)
                 pack.Add(blob, bytes.AsSpan((int)blob.Offset, blob.Length));
             return pack;
@@ -202,7 +206,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
             if (Length + more.Length is var needed && needed > bytes.Length)
             {
                 // Pages that are never written take no memory.
-                var size = needed <= Small ? Small : Math.Max(needed, PackSize) + Chunker.MaxSize + Small;
+                var size = needed <= Small ? Small : Math.Max(needed, most) + (most / 3) + Small;
                 var larger = GC.AllocateUninitializedArray<byte>(size);
                 bytes.AsSpan(0, Length).CopyTo(larger);
                 bytes = larger;

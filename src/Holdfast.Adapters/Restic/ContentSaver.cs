@@ -29,10 +29,8 @@ internal sealed class ContentSaver(SaveBlob save, Chunker chunker) : IDisposable
         await window.FillAsync(cancellation);
         if (!window.HasEnded || window.Length > Chunker.MinSize)
             return await SaveLargeAsync(window, content.Entry, cancellation);
-        if (window.Length == 0)
-            return new SavedBlobs([], 0, ContentHash.Empty);
-        var id = await save(window.Bytes, cancellation);
-        return new SavedBlobs([id], window.Length, new ContentHash(HashKind.Sha256, id.Bytes.ToArray()));
+        ObjectId[] blobs = window.Length == 0 ? [] : [await save(window.Bytes, cancellation)];
+        return new SavedBlobs(blobs, window.Length, Contents.HashOf(blobs)!);
     }
 
     public void Dispose() => _largeBuffers.Dispose();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
 using Holdfast.Adapters.Restic.Format;
@@ -167,12 +168,13 @@ internal sealed class Repository(
     /// <summary>Writes index files for some packs.</summary>
     public async Task WriteIndexAsync(IEnumerable<ObjectId> packs, CancellationToken cancellation)
     {
-        var (some, blobs) = (new List<Pack>(), 0);
+        var (some, blobs, text) = (new List<Pack>(), 0, new ArrayBufferWriter<byte>());
         foreach (var pack in packs.Select(index.FindPack).OfType<Pack>().Append(null))
         {
             if (some.Count > 0 && (pack is null || blobs + pack.Blobs.Count > PackFormat.MaxBlobs))
             {
-                index.Add(await WriteAsync(RepositoryFiles.Index, PackFormat.WriteIndex(some), cancellation), some);
+                var json = PackFormat.WriteIndex(some, text);
+                index.Add(await WriteAsync(RepositoryFiles.Index, json, cancellation), some);
                 (some, blobs) = ([], 0);
             }
             if (pack is null)

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -16,9 +17,10 @@ internal sealed class RepositoryCheck(
 )
 {
     private const string Advice = "the next backup saves again what its source still has";
+    private volatile bool _hasInvalidTree;
 
     /// <summary>Checks packs, indexes, snapshots and keys.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task<CheckedRepository> RunAsync(CancellationToken cancellation)
     {
         // In this order, a backup that ends meanwhile leaves no snapshot without its index.
         await snapshots.RefreshAsync(cancellation);
@@ -37,6 +39,13 @@ internal sealed class RepositoryCheck(
         foreach (var id in suspects.Where(id => !listed.ContainsKey(id)))
             ReportPack(RepositoryFiles.PathOf(RepositoryFiles.Data, id), "this pack is missing");
         await CheckTreesAsync(cancellation);
+        var isDoubtful =
+            _hasInvalidTree || repository.Config.Damage is not null || snapshots.All.Any(one => one.MayBeCut);
+        return new CheckedRepository(
+            repository.Damage,
+            snapshots.All.Count,
+            IsIntact: repository.Damage.Count == 0 && !isDoubtful
+        );
     }
 
     private bool HasTrees(RepositoryFile pack) =>
@@ -103,7 +112,7 @@ internal sealed class RepositoryCheck(
     {
         await using var reader = new BlobReader(repository);
         var missing = new List<Blob>();
-        var walk = new TreeWalk(repository, reader) { SawBlob = Saw };
+        var walk = new TreeWalk(repository, reader) { SawBlob = Saw, SawTree = SawTree };
         foreach (var snapshot in snapshots.All.OrderBy(one => one.Time))
         {
             var problem = await walk.WalkAsync(snapshot, cancellation);
@@ -128,6 +137,12 @@ internal sealed class RepositoryCheck(
                 "it lacks packs that snapshots need, so restic cannot restore these",
                 "the next backup writes it again"
             );
+
+        void SawTree(List<Node> nodes, int depth)
+        {
+            if (!TreeDiff.IsValid(nodes, depth))
+                _hasInvalidTree = true;
+        }
 
         void Saw(Blob blob)
         {

@@ -268,17 +268,16 @@ internal sealed class RepositoryHistory(
             await writer.WriteQuestionsAsync(asked, cancellation);
     }
 
-    public async ValueTask<IReadOnlyList<Finding>> CheckAsync(
+    public async ValueTask<CheckedRepository> CheckAsync(
         Func<TreePath, bool> reads,
         RunProgress progress,
         CancellationToken cancellation
-    )
-    {
-        if (!Exists)
-            return [];
-        await new RepositoryCheck(Repository, new SnapshotFiles(Repository), reads, progress).RunAsync(cancellation);
-        return Repository.Damage;
-    }
+    ) =>
+        Exists
+            ? await new RepositoryCheck(Repository, new SnapshotFiles(Repository), reads, progress).RunAsync(
+                cancellation
+            )
+            : new CheckedRepository([], 0, IsIntact: false);
 
     public async ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation) =>
         await Open.FindIntactAsync(row, cancellation) is not null;

@@ -16,6 +16,9 @@ internal sealed class TreeWalk(Repository repository, BlobReader reader)
     /// <summary>Takes the blobs of each file that has several, from any thread.</summary>
     public Action<IReadOnlyList<ObjectId>>? SawContent { get; init; }
 
+    /// <summary>Takes the entries of each tree once, with its depth, from any thread.</summary>
+    public Action<List<Node>, int>? SawTree { get; init; }
+
     /// <summary>Takes each blob of a file once, from any thread.</summary>
     public Action<Blob>? SawBlob { get; init; }
 
@@ -23,20 +26,24 @@ internal sealed class TreeWalk(Repository repository, BlobReader reader)
     /// <returns>Why one of them cannot be read; null if all can.</returns>
     public async Task<string?> WalkAsync(SnapshotFile snapshot, CancellationToken cancellation)
     {
-        var pending = new ConcurrentStack<Blob>(Blobs.Add([new Blob(snapshot.Tree, IsTree: true)]));
-        var (trees, problem) = (new Blob[TreesAtOnce], default(string));
+        var pending = new ConcurrentStack<(Blob Tree, int Depth)>(
+            Blobs.Add([new Blob(snapshot.Tree, IsTree: true)]).Select(top => (top, 0))
+        );
+        var (trees, problem) = (new (Blob Tree, int Depth)[TreesAtOnce], default(string));
         while (pending.TryPopRange(trees) is > 0 and var count)
             await Parallel.ForEachAsync(trees.Take(count), repository.Files.AtOnce(16, cancellation), VisitAsync);
         return problem;
 
-        async ValueTask VisitAsync(Blob tree, CancellationToken token)
+        async ValueTask VisitAsync((Blob Tree, int Depth) next, CancellationToken token)
         {
             try
             {
-                foreach (var blob in Blobs.Add(BlobsOf(await reader.ReadTreeAsync(tree.Id, token))))
+                var nodes = await reader.ReadTreeAsync(next.Tree.Id, token);
+                SawTree?.Invoke(nodes, next.Depth);
+                foreach (var blob in Blobs.Add(BlobsOf(nodes)))
                 {
                     if (blob.IsTree)
-                        pending.Push(blob);
+                        pending.Push((blob, next.Depth + 1));
                     else
                         SawBlob?.Invoke(blob);
                 }

@@ -6,7 +6,10 @@ using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
 
-/// <summary>Checks a store by its records alone: each file of each kept snapshot is opened as a restore opens it.</summary>
+/// <summary>
+/// Checks a store by its records alone: each file of each kept snapshot is opened as a restore opens it. Of a repository,
+/// it finds the files that are affected by what <see cref="IRepository.CheckAsync"/> has found before.
+/// </summary>
 /// <param name="state">The records.</param>
 /// <param name="store">The store.</param>
 /// <param name="isRead">Whether contents are read and compared with their hashes.</param>
@@ -30,20 +33,6 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
 
     /// <summary>How many of them have no recorded hash, so that damage cannot be seen.</summary>
     public long Unhashed => _unhashed;
-
-    /// <summary>Checks the files that a repository consists of. That must come before the checks of its jobs.</summary>
-    /// <param name="reads">Whether one of them is read.</param>
-    /// <param name="progress">Counts what is read.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    /// <returns>The damaged ones; none for a store of files.</returns>
-    public async Task<IReadOnlyList<Finding>> CheckRepositoryAsync(
-        Func<TreePath, bool> reads,
-        RunProgress progress,
-        CancellationToken cancellation
-    ) =>
-        store.GetCapability<IRepository>() is { } repository
-            ? await repository.CheckAsync(reads, progress, cancellation)
-            : [];
 
     /// <summary>Checks what one job has saved.</summary>
     /// <returns>The first files that cannot be restored.</returns>

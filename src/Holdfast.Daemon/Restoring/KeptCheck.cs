@@ -34,8 +34,8 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
     /// <param name="cancellation">Cancels the call.</param>
     public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
     {
-        if (_store.Facts.IsRepository)
-            return [.. findings, .. await CheckRepositoryAsync(cancellation)];
+        if (_store.GetCapability<IRepository>() is { } repository)
+            return [.. findings, .. await CheckRepositoryAsync(repository, cancellation)];
         var (result, damages) = (new List<Finding>(), new List<Damage>());
         var busy = await FindBusyAsync([.. findings.Where(IsOfCopy).Select(one => one.Path)], cancellation);
         foreach (var finding in findings)
@@ -82,10 +82,13 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
     public static bool IsRestored(TrashedVersion version) => version.Was is { IsFile: true } && !version.WasDamaged;
 
     // The next backup saves again what the source still has. Other contents come from other destinations.
-    private async Task<IEnumerable<Finding>> CheckRepositoryAsync(CancellationToken cancellation)
+    private async Task<IEnumerable<Finding>> CheckRepositoryAsync(
+        IRepository repository,
+        CancellationToken cancellation
+    )
     {
         var backup = new BackupCheck(state, _store, isRead: false);
-        var damaged = await backup.CheckRepositoryAsync(
+        var (damaged, _, _) = await repository.CheckAsync(
             file => check.Reads(file, file),
             check.Request.Progress,
             cancellation

@@ -9,6 +9,12 @@ namespace Holdfast.Engine.Abstractions;
 /// <param name="Until">The first one after them; 0 for none.</param>
 public sealed record SavedPath(SyncPair Pair, TreePath Path, long Since = 0, long Until = 0);
 
+/// <summary>The result of the check of a repository.</summary>
+/// <param name="Damage">Its damaged files.</param>
+/// <param name="Snapshots">The number of its snapshots.</param>
+/// <param name="IsIntact">Whether all can be restored completely. If not, the record shows what is lost, if anything is.</param>
+public sealed record CheckedRepository(IReadOnlyList<Finding> Damage, int Snapshots, bool IsIntact);
+
 /// <summary>
 /// A destination that stores snapshots instead of files. Its snapshots are its catalog, and it has no trash: a content
 /// stays for as long as a snapshot has it, and the destination stamp of any row opens it. As a store it shows what is
@@ -100,8 +106,7 @@ public interface IRepository
     /// <param name="reads">Whether a file of the repository is read, and not only listed.</param>
     /// <param name="progress">Counts what is read.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    /// <returns>The damaged files of the repository.</returns>
-    ValueTask<IReadOnlyList<Finding>> CheckAsync(
+    ValueTask<CheckedRepository> CheckAsync(
         Func<TreePath, bool> reads,
         RunProgress progress,
         CancellationToken cancellation

@@ -17,6 +17,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     private const int Version = 1;
     private const int EntrySize = ObjectId.Size + 13;
+    private const int LookupsPerTransaction = 256;
 
     // Each pack has its blobs once more as one value, which is cheaper to write than an index of blobs by pack.
     private const string Schema = """
@@ -39,6 +40,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
     private readonly Connection _connection;
     private readonly string _path;
     private readonly string? _temporary;
+    private int _lookups;
 
     private RepositoryIndex(Connection connection, string path, string? temporary) =>
         (_connection, _path, _temporary) = (connection, path, temporary);
@@ -172,7 +174,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
         var (first, last) = (prefix.ToArray(), new byte[ObjectId.Size]);
         last.AsSpan().Fill(byte.MaxValue);
         prefix.CopyTo(last);
-        var copies = Read(() =>
+        var copies = LookUp(() =>
             _connection
                 .Prepare(
                     "SELECT p.id, b.id, offset, length, raw, b.damaged FROM blobs b CROSS JOIN packs p "
@@ -193,7 +195,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     /// <inheritdoc/>
     public bool Has(Blob blob) =>
-        Read(() =>
+        LookUp(() =>
             Bind(_connection.Prepare("SELECT 1 FROM blobs WHERE id = ?1 AND tree = ?2 AND NOT damaged"), blob).Any()
         );
 
@@ -244,7 +246,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
     public byte[]? Get(CachedKind kind, ReadOnlySpan<byte> key)
     {
         var wanted = key.ToArray();
-        return Read(() =>
+        return LookUp(() =>
             _connection
                 .Prepare("SELECT value FROM cached WHERE kind = ?1 AND key = ?2")
                 .Bind(1, (long)kind)
@@ -293,7 +295,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
         {
             _connection.Execute(
                 "CREATE TEMP TABLE IF NOT EXISTS marked (id BLOB, tree INTEGER, PRIMARY KEY (id, tree)) WITHOUT ROWID;"
-                    + "PRAGMA temp.cache_size = -48000; PRAGMA temp.journal_mode = OFF; DELETE FROM marked"
+                    + "PRAGMA temp.cache_size = -24000; PRAGMA temp.journal_mode = OFF; DELETE FROM marked"
             );
             return new BlobSet(this);
         });
@@ -333,7 +335,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
         {
             connection.ReserveBytes(PageChecksums.Reserved);
             connection.Execute(
-                "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -48000;"
+                "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -24000;"
                     + "PRAGMA busy_timeout = 120000; PRAGMA wal_autocheckpoint = 8000; PRAGMA temp_store = FILE"
             );
             if (connection.Scalar("PRAGMA user_version") == 0)
@@ -385,7 +387,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
     {
         var number = NumberOf(pack.Id);
         var known = number > 0 ? BlobsOf(number) : [];
-        var blobs = known.Count == 0 ? pack.Blobs : [.. known.Union(pack.Blobs)];
+        var blobs = known.Count == 0 || known.SequenceEqual(pack.Blobs) ? pack.Blobs : [.. known.Union(pack.Blobs)];
         if (number > 0 && blobs.Count == known.Count)
             return number;
         if (number == 0)
@@ -414,12 +416,10 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     private List<PackedBlob> BlobsOf(long pack)
     {
-        var (blobs, row) = (new List<PackedBlob>(), _connection.Prepare("SELECT entries FROM headers WHERE pack = ?1"));
-        for (
-            var rest = row.Bind(1, pack).Step() ? row.Bytes(0) : [];
-            rest.Length >= EntrySize;
-            rest = rest[EntrySize..]
-        )
+        var row = _connection.Prepare("SELECT entries FROM headers WHERE pack = ?1");
+        var rest = row.Bind(1, pack).Step() ? row.Bytes(0) : [];
+        var blobs = new List<PackedBlob>(rest.Length / EntrySize);
+        for (; rest.Length >= EntrySize; rest = rest[EntrySize..])
         {
             blobs.Add(
                 new PackedBlob(
@@ -459,12 +459,20 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     private void NextGeneration() => _connection.Prepare("UPDATE generation SET number = number + 1").Run();
 
-    private T Read<T>(Func<T> work)
+    // Beginning and ending a transaction costs as much as a lookup, so consecutive lookups share one.
+    // They see the changes of other processes after any other call, or after the last one that shares it.
+    private T LookUp<T>(Func<T> work) => Read(work, isLookup: true);
+
+    private T Read<T>(Func<T> work, bool isLookup = false)
     {
         lock (_gate)
         {
             try
             {
+                if (_connection.IsInTransaction && (!isLookup || ++_lookups % LookupsPerTransaction == 0))
+                    _connection.Prepare("COMMIT").Run();
+                if (isLookup && !_connection.IsInTransaction)
+                    _connection.Prepare("BEGIN").Run();
                 return work();
             }
             catch (StateException e) when (e.IsDamage)

@@ -38,9 +38,11 @@ internal static class Json
         });
 
     /// <summary>Writes an object.</summary>
-    public static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> writeFields)
+    /// <param name="writeFields">Writes its fields.</param>
+    /// <param name="text">A buffer, which is cleared; null for a new one.</param>
+    public static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> writeFields, ArrayBufferWriter<byte>? text = null)
     {
-        var text = new ArrayBufferWriter<byte>();
+        (text ??= new()).ResetWrittenCount();
         using (var json = new Utf8JsonWriter(text))
         {
             json.WriteStartObject();

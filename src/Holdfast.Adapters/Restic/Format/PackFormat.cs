@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text.Json;
 using Holdfast.Engine.Model;
@@ -82,23 +83,26 @@ internal static class PackFormat
         return offset + header.Length == size ? blobs : throw new DamageException("its header does not fit its size");
     }
 
-    /// <summary>The text of an index file.</summary>
-    public static ReadOnlyMemory<byte> WriteIndex(IEnumerable<Pack> packs) =>
-        Json.Write(json =>
-        {
-            json.WriteStartArray("packs"u8);
-            foreach (var pack in packs)
+    /// <summary>The text of an index file, in a buffer that the next one can use again.</summary>
+    public static ReadOnlyMemory<byte> WriteIndex(IEnumerable<Pack> packs, ArrayBufferWriter<byte>? text = null) =>
+        Json.Write(
+            json =>
             {
-                json.WriteStartObject();
-                json.WriteString("id"u8, pack.Id.ToString());
-                json.WriteStartArray("blobs"u8);
-                foreach (var blob in pack.Blobs)
-                    Write(json, blob);
+                json.WriteStartArray("packs"u8);
+                foreach (var pack in packs)
+                {
+                    json.WriteStartObject();
+                    json.WriteString("id"u8, pack.Id.ToString());
+                    json.WriteStartArray("blobs"u8);
+                    foreach (var blob in pack.Blobs)
+                        Write(json, blob);
+                    json.WriteEndArray();
+                    json.WriteEndObject();
+                }
                 json.WriteEndArray();
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-        });
+            },
+            text
+        );
 
     /// <summary>Reads an index file.</summary>
     /// <exception cref="DamageException">It is none.</exception>

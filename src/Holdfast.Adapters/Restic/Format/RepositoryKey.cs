@@ -53,9 +53,11 @@ internal sealed class RepositoryKey(byte[] bytes)
     {
         if (!compresses)
             return Seal(json);
-        var packed = new byte[1 + Zstd.Bound(json.Length)];
+        var packed = ArrayPool<byte>.Shared.Rent(1 + Zstd.Bound(json.Length));
         packed[0] = Compressed;
-        return Seal(packed.AsSpan(0, 1 + Zstd.Compress(json, packed.AsSpan(1))));
+        var stored = Seal(packed.AsSpan(0, 1 + Zstd.Compress(json, packed.AsSpan(1))));
+        ArrayPool<byte>.Shared.Return(packed);
+        return stored;
     }
 
     /// <summary>The inverse of <see cref="SealFile"/>.</summary>

@@ -135,11 +135,12 @@ internal sealed record SnapshotFile
     /// Whether a job made it, and another program has cut its files down to some bytes without accounting for that,
     /// as 'restic repair snapshots' does.
     /// </summary>
-    public bool WasCutTo(long bytes) =>
-        Own is null or { IsRewritten: true }
-        && Tags.Contains(OwnTag)
-        && !HasDeletedFiles
-        && !(FindTotal("total_bytes_processed") <= bytes);
+    public bool WasCutTo(long bytes) => IsRewrittenOfJob && !(FindTotal("total_bytes_processed") <= bytes);
+
+    /// <summary>Whether another program has written it again, which may have cut files.</summary>
+    public bool MayBeCut => IsRewrittenOfJob || IsRepaired || (Own is null && FindOriginalBytes() is not null);
+
+    private bool IsRewrittenOfJob => Own is null or { IsRewritten: true } && Tags.Contains(OwnTag) && !HasDeletedFiles;
 
     /// <summary>Whether restic says that it has repaired it, which leaves out what was damaged.</summary>
     public bool IsRepaired => Tags.Contains("repaired");

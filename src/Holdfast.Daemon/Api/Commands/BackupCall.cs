@@ -46,7 +46,14 @@ internal static class BackupCall
             return await command(await PastLinks.FollowAsync(call, cancellation), cancellation);
         if (call.Services.Gate.Daemon is not null)
             throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
-        var isIntact = await ReadAsync(call, cancellation);
+        // A check reads the catalog when it needs it.
+        if (call.Request.Command == CommandNames.Verify)
+            return await command(call, cancellation);
+        bool isIntact;
+        await using (
+            var store = await call.Services.CheckedStores.OpenAsync(StoreLocation.Backup, writable: false, cancellation)
+        )
+            isIntact = await ReadAsync(call, store, cancellation);
         // A comparison looks for its path at each of its two moments.
         if (call.Request.Command != CommandNames.Diff)
             call = await PastLinks.FollowAsync(
@@ -156,14 +163,10 @@ internal static class BackupCall
         return null;
     }
 
-    private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
+    /// <summary>Reads the catalog of the backup into the temporary state, and returns whether that is intact.</summary>
+    public static async Task<bool> ReadAsync(CommandCall call, IStore store, CancellationToken cancellation)
     {
         var services = call.Services;
-        await using var store = await services.CheckedStores.OpenAsync(
-            StoreLocation.Backup,
-            writable: false,
-            cancellation
-        );
         if (await UnopenedRepository.IsAsync(store, cancellation))
             throw new UsageException(
                 $"{store.Facts.Location} is a repository in restic's format; add: --password-file FILE"

@@ -20,6 +20,33 @@ internal static class VerifyBackupHandler
             writable: false,
             cancellation
         );
+        var repository = store.GetCapability<IRepository>() is { } own
+            ? await own.CheckAsync(_ => call.Has("read"), new RunProgress(), cancellation)
+            : null;
+        // Reading the record takes as long as reading all data, and only damage needs it to name the files.
+        if (repository is { IsIntact: true, Snapshots: > 0 and var count })
+        {
+            var snapshots = HumanFormat.Of(count, "snapshot");
+            await call.Sink.OutputAsync(
+                call.Has("read")
+                    ? $"Read all data of {snapshots}: everything has its recorded hash"
+                    : $"Found all data of {snapshots}; --read also compares its content",
+                cancellation
+            );
+            return ExitCode.Done;
+        }
+        var isIntact = await BackupCall.ReadAsync(call, store, cancellation);
+        var exit = await CheckRecordedAsync(call, store, repository?.Damage ?? [], cancellation);
+        return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
+    }
+
+    private static async Task<ExitCode> CheckRecordedAsync(
+        CommandCall call,
+        IStore store,
+        IReadOnlyList<Finding> damaged,
+        CancellationToken cancellation
+    )
+    {
         var removed = await RemovedAsync(call, store, null, cancellation);
         if (
             removed is { } exit
@@ -28,7 +55,7 @@ internal static class VerifyBackupHandler
             return exit;
         return RunHandler.Worse(
             RunHandler.Worse(removed ?? ExitCode.Done, await CheckCatalogsAsync(call, store, cancellation)),
-            await CheckAsync(call, call.Services.State, store, "", cancellation)
+            await CheckAsync(call, call.Services.State, store, "", damaged, cancellation)
         );
     }
 
@@ -53,7 +80,7 @@ internal static class VerifyBackupHandler
                 await call.Sink.ErrorAsync($"{name}its catalog is damaged, so it cannot be verified", cancellation);
                 worst = ExitCode.Failed;
             }
-            else if (await CheckAsync(call, records.State, store, name, cancellation) == ExitCode.Done)
+            else if (await CheckAsync(call, records.State, store, name, [], cancellation) == ExitCode.Done)
                 worst ??= ExitCode.Done;
             else
             {
@@ -93,6 +120,7 @@ internal static class VerifyBackupHandler
         IStateDb state,
         IStore store,
         string heading,
+        IReadOnlyList<Finding> damaged,
         CancellationToken cancellation
     )
     {
@@ -106,7 +134,6 @@ internal static class VerifyBackupHandler
             return ExitCode.Failed;
         }
         var check = new BackupCheck(state, store, call.Has("read"));
-        var damaged = await check.CheckRepositoryAsync(_ => call.Has("read"), new RunProgress(), cancellation);
         foreach (var finding in damaged)
             await call.RowAsync(
                 FindingRows.Of(StoreLocation.Backup, finding),

@@ -14,7 +14,7 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
     : IHashingReader
 {
     private const int BufferSize = 256 << 10;
-    private readonly ContentHasher _hasher = new(recorded.Kind);
+    private ContentHasher? _hasher = recorded.Equals(inner.CheckedHash) ? null : new(recorded.Kind);
     private long _left = inner.Entry.IsSizeUnknown ? long.MaxValue : inner.Entry.Size;
     private bool _isSalvaging;
 
@@ -63,13 +63,13 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
         if (ReadHash is not null)
             return block;
         if (block.Hole > 0)
-            _hasher.AppendHole(block.Hole);
+            _hasher?.AppendHole(block.Hole);
         else
-            _hasher.Append(buffer.Span[..block.Length]);
+            _hasher?.Append(buffer.Span[..block.Length]);
         _left -= block.Length + block.Hole;
         if (_left > 0 && !block.IsEnd)
             return block;
-        ReadHash = _hasher.Finish();
+        ReadHash = _hasher?.Finish() ?? recorded;
         return !ReadHash.Equals(recorded) && !_isSalvaging && differs() is { } error ? throw error : block;
     }
 
@@ -80,6 +80,7 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
     public void Salvage(DamagedRanges damage)
     {
         _isSalvaging = true;
+        _hasher ??= new(recorded.Kind);
         inner.Salvage(damage);
     }
 
@@ -87,7 +88,7 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
 
     public async ValueTask DisposeAsync()
     {
-        _hasher.Dispose();
+        _hasher?.Dispose();
         await inner.DisposeAsync();
     }
 }

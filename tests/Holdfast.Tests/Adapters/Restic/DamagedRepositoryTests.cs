@@ -329,11 +329,41 @@ public sealed class DamagedRepositoryTests : IDisposable
         Assert.True(File.Exists(_repository.Place("back/harmless")));
         Assert.False(File.Exists(_repository.Place("escaped")));
         Assert.Empty(Stage.Tree("two"));
+        await _repository.ResticAsync("rebuild-index");
+        Assert.Contains("invalid or repeated name", await VerifyAloneAsync(ExitCode.Failed), StringComparison.Ordinal);
 
         static string Empty(string name) => $$"""{"name":"{{name}}","type":"file","mode":420,"content":[]}""";
 
         string Below(string name) => $$"""{"name":"{{name}}","type":"dir","mode":493,"subtree":"{{inner}}"}""";
     }
+
+    [Fact]
+    public async Task A_check_of_the_backup_alone_names_the_files_of_a_damaged_pack()
+    {
+        _repository.WriteNoise("mail", 100_000);
+        await Stage.DayAsync();
+        Assert.Contains("all data of 1 snapshot", await VerifyAloneAsync(ExitCode.Done), StringComparison.Ordinal);
+
+        RepositoryFixture.Damage(_repository.Files("data")[0]);
+
+        Assert.Matches("(?s)mail.*1 of 1 file version", await VerifyAloneAsync(ExitCode.Failed));
+    }
+
+    [Fact]
+    public async Task A_check_of_the_backup_alone_fails_for_a_snapshot_that_restic_has_repaired()
+    {
+        _repository.WriteNoise("mail", 100_000);
+        await Stage.DayAsync();
+        File.Delete(_repository.Files("data")[0]);
+        await _repository.CurrentResticAsync("repair", "index");
+        await _repository.CurrentResticAsync("repair", "snapshots", "--forget");
+        await _repository.CurrentResticAsync("check");
+
+        Assert.Contains("lacks files", await VerifyAloneAsync(ExitCode.Failed), StringComparison.Ordinal);
+    }
+
+    private Task<string> VerifyAloneAsync(ExitCode expected) =>
+        Stage.RunAsync(expected, "verify", "--read", "--backup", "./one", "--password-file", "password");
 
     // In a pack of its own, which no index lists.
     private ObjectId AddTree(params string[] nodes)
