@@ -19,11 +19,8 @@ internal static class SnapshotsHandler
         if (call.Option("store") is null && call.Request.Args is [])
         {
             var stores = config.Jobs.Where(job => job.KindInfo.KeepsVersions).SelectMany(job => job.To).Distinct();
-            var exits = new List<ExitCode>();
-            foreach (var store in stores)
-                exits.Add(await ListAsync(call, new StorePath(store, TreePath.Root), cancellation));
-            return exits.Count > 0
-                ? exits.Aggregate(RunHandler.Worse)
+            return stores.Any()
+                ? await ListAsync(call, stores, cancellation)
                 : throw new UsageException("snapshots: no job makes backups; name a store, or use --backup LOCATION");
         }
         // The name of a store comes before a file of that name: this command is about stores.
@@ -32,6 +29,18 @@ internal static class SnapshotsHandler
                 ? call.Services.Names.Choose(new StorePath(name, TreePath.Root))
                 : call.Path();
         return await ListAsync(call, where, cancellation);
+    }
+
+    private static async Task<ExitCode> ListAsync(
+        CommandCall call,
+        IEnumerable<string> stores,
+        CancellationToken cancellation
+    )
+    {
+        var exit = ExitCode.Done;
+        foreach (var store in stores)
+            exit = RunHandler.Worse(exit, await ListAsync(call, new StorePath(store, TreePath.Root), cancellation));
+        return exit;
     }
 
     private static async Task<ExitCode> ListAsync(CommandCall call, StorePath where, CancellationToken cancellation)
@@ -59,6 +68,12 @@ internal static class SnapshotsHandler
         }
         if (count > 0)
             return ExitCode.Done;
+        // Each copy that the store holds for a cluster has snapshots of its own.
+        if (
+            !call.Has("backup")
+            && call.Services.CopyChecks.List().Where(copy => copy.Place.Store == store).ToList() is [_, ..] held
+        )
+            return await ListAsync(call, held.Select(copy => copy.Place.Name), cancellation);
         var cause = call.Has("backup")
             ? "if the backup is in a directory or prefix below, add that to --backup"
             : "no job has copied from or to it";

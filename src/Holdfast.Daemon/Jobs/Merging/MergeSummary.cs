@@ -137,7 +137,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             .GroupBy(one => one.rows.Table, StringComparer.OrdinalIgnoreCase)
             .Select(same => new Finding(
                 "table-left-out", Severity.Info, TreePath.From($"table {string.Concat(same.Key.Where(c => c != '/' && !char.IsControl(c)))}"),
-                (same.Sum(one => one.rows.Rows) is > 0 and var count ? $"{HumanFormat.Of(count, "row")} of {same.Key} not merged, in " : $"{same.Key} may not be merged as it is meant, in ")
+                (same.Sum(one => one.rows.Rows) is > 0 and var count ? $"{HumanFormat.Of(count, "row")} of {same.Key} not merged, in " : $"table {same.Key} may be merged incorrectly, in ")
                     + $"{HumanFormat.Of(same.Count(), "database")} such as {same.First().Database}: {same.First().rows.Reason}",
                 "these databases are not archived as merged. Decide with 'tables' which tables are merged, and with 'references' how they are connected")),
     ];

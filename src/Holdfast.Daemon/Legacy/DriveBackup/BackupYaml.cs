@@ -21,7 +21,7 @@ internal static class BackupYaml
     {
         var text = new StringBuilder();
         text.Append(ConfigSchema.Modeline).Append('\n');
-        text.Append("# Imported from ").Append(Shorten.Line(request.File)).Append(". All settings: docs/configuration.md\n\n");
+        text.Append("# Imported from ").Append(Shorten.Line(request.File)).Append(". All settings: docs/reference/configuration.md\n\n");
         if (settings.Temporary is { } temporary) text.Append("temp-dir: ").Append(YamlText.Scalar(temporary)).Append('\n');
         if (settings.LogFile is { } log) text.Append("log-file: ").Append(YamlText.Scalar(log)).Append('\n');
         Server(text, settings);

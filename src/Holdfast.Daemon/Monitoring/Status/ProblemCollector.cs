@@ -120,6 +120,12 @@ internal sealed class ProblemCollector(
             yield return OfConfiguration(Severity.Error, error, "correct the file, then run: holdfast config reload");
         else if (daemon?.Configuration is { State: "after-runs", Message: { } delay })
             yield return OfConfiguration(Severity.Info, delay, "wait, or cancel the runs");
+        else if (config.Jobs.Count == 0 && config.Stores.Any(store => store.Share is not null))
+            yield return OfConfiguration(
+                Severity.Info,
+                "This node shares data with its cluster, and has no jobs of its own",
+                "'holdfast cluster wait' shows whether the data has its copies"
+            );
         else if (config.Jobs.Count == 0)
             yield return OfConfiguration(Severity.Info, daemon?.Configuration?.Message ?? "No jobs yet", "add a job");
         if (daemon?.Api?.Trouble is { } trouble)
