@@ -15,7 +15,7 @@ internal sealed class RepositoryOpener(RepositoryFiles files, byte[] password)
     private const string Remedy =
         "Restore this file from a copy of the repository; 'holdfast restore --backup' works without it";
 
-    public static TreePath Config { get; } = TreePath.From("config");
+    public static TreePath Config => IObjectStore.Config;
 
     /// <summary>Whether a lost configuration is replaced by one that suffices for reading.</summary>
     public bool ReadsWithoutConfig { get; init; }

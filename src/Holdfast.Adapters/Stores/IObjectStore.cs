@@ -24,6 +24,15 @@ internal interface IObjectStore
     /// <summary>What the name of a file has after its final name while it is written.</summary>
     const string Temporary = "-tmp-";
 
+    /// <summary>The file whose mode shows whether the others are shared with a group.</summary>
+    static readonly TreePath Config = TreePath.From("config");
+
+    /// <summary>The mode of new directories; files get its read bits. As in restic, a group keeps the access that it was given.</summary>
+    /// <param name="top">The mode of the top directory.</param>
+    /// <param name="config">That of <see cref="Config"/>; 0 if it does not exist.</param>
+    static int ModeFor(int top, int config) =>
+        (top & Modes.O770) == Modes.O770 || (config & Modes.O440) == Modes.O440 ? Modes.O770 : Modes.O700;
+
     /// <summary>The room for <see cref="NewObject.IsBulk"/> files; null if unknown. Deleting data needs the rest, for a lock and an index.</summary>
     static long? RoomForBulk(Capacity disk) =>
         disk.TotalBytes > 0 ? disk.FreeBytes - Math.Min(64 << 20, disk.TotalBytes / 20) : null;

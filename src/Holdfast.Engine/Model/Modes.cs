@@ -9,6 +9,7 @@ public static class Modes
     public const int O111 = 0x49;
     public const int O222 = 0x92;
     public const int O300 = 0xC0;
+    public const int O440 = 0x120;
     public const int O444 = 0x124;
     public const int O555 = 0x16D;
     public const int O600 = 0x180;

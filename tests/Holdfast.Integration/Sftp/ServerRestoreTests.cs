@@ -155,6 +155,37 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Assert.Equal(before, Shell.Run(Lists, _server.Root));
     }
 
+    [Theory]
+    [InlineData("sftp, host: direct, ssh-config: CONFIG")]
+    [InlineData("local")]
+    public async Task A_repository_stays_open_to_the_group_that_can_read_its_configuration(string kind)
+    {
+        Shell.Run("chmod 700 \"$1\"; umask 077; echo secret > \"$2/password\"", _server.Root, _lab.Directory);
+        File.WriteAllText(
+            _lab.ConfigFile,
+            $$"""
+            stores:
+              lab: { kind: local, path: {{_lab.Source("")}} }
+              far: { kind: {{kind.Replace(
+                "CONFIG",
+                _server.ConfigFile,
+                StringComparison.Ordinal
+            )}}, path: {{_server.Root}}, format: restic, password: "file:{{_lab.Directory}}/password" }
+            jobs:
+              backup: { kind: backup, from: lab, to: far }
+            """
+        );
+        _lab.Write("first", "private");
+        (await _lab.RunAsync("run")).Ended(0);
+        Assert.Empty(Shell.Run("find \"$1\" -perm /077", _server.Root));
+        Shell.Run("chmod -R g+rX \"$1\"", _server.Root);
+
+        _lab.Write("second", "shared");
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Empty(Shell.Run("find \"$1\" ! -perm -040", _server.Root));
+    }
+
     [Fact]
     public async Task A_check_finds_a_missing_delta_without_reading()
     {

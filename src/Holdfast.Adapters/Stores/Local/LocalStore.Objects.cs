@@ -69,8 +69,11 @@ public sealed partial class LocalStore : IObjectStore
     {
         var (calls, path, temporary) = (_tree.Calls, file.Path, file.NewTemporary());
         var top = EntryStat.Of(calls, _tree.Root.Number, TreePath.Root, out _);
-        // Users who share a repository by its group need each other's files.
-        var mode = (top.Mode & Modes.O770) == Modes.O770 ? Modes.O770 : Modes.O700;
+        using var root = _tree.Root.Open(TreePath.Root, OpenFlags.Path | OpenFlags.Directory);
+        var mode = IObjectStore.ModeFor(
+            top.Mode,
+            _tree.Look(root, IObjectStore.Config.Name, IObjectStore.Config)?.Mode ?? 0
+        );
         using var directory = MakeDirectories(path.Parent, top, mode);
         try
         {

@@ -12,6 +12,7 @@ internal sealed partial class SftpStore : IObjectStore
     private const int ObjectWindow = 4 << 20;
     private const int MaxObjectStarts = 5;
     private long _objectBytes;
+    private int _objectMode;
 
     public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
         TreePath folder,
@@ -162,6 +163,9 @@ internal sealed partial class SftpStore : IObjectStore
 
     private async Task<bool> SendObjectAsync(NewObject file, byte[] temporary, CancellationToken cancellation)
     {
+        if (_objectMode == 0)
+            _objectMode = await _service.CallAsync("write", file.Path, 0, FindModeAsync, cancellation);
+        var isShared = _objectMode != Modes.O700;
         try
         {
             await UploadAsync();
@@ -179,7 +183,7 @@ internal sealed partial class SftpStore : IObjectStore
             var request = new WriteRequest { Wanted = content.Entry, Content = content };
             using var upload = new SftpUpload(_service, temporary, request, false, Options, false, _bandwidth)
             {
-                SetsAttributes = false,
+                Attributes = new SftpAttributes { Mode = isShared ? (uint)(_objectMode & Modes.O666) : null },
             };
             await upload.RunAsync(checkpoints: null, cancellation);
         }
@@ -187,9 +191,27 @@ internal sealed partial class SftpStore : IObjectStore
         async Task MakeFoldersAsync(SftpSession session, Try number, CancellationToken token)
         {
             foreach (var above in file.Path.Parent.AndAbove().Reverse())
-                // Those that exist keep their modes: repositories are encrypted, and may be shared with a group.
-                if (await session.LStatAsync(_places.Of(above), token) is null)
-                    await MakeFolderAsync(session, _places.Of(above), token);
+            {
+                var place = _places.Of(above);
+                // Those that exist keep their modes.
+                if (await session.LStatAsync(place, token) is not null)
+                    continue;
+                await MakeFolderAsync(session, place, token);
+                // It keeps the setgid bit that it has inherited.
+                if (isShared && await session.LStatAsync(place, token) is { Mode: { } made })
+                    await session.SetAsync(place, new() { Mode = (made & Modes.O7777) | (uint)_objectMode }, token);
+            }
+        }
+
+        async Task<int> FindModeAsync(SftpSession session, Try number, CancellationToken token)
+        {
+            var found = await Task.WhenAll(
+                session.LStatAsync(_places.Of(TreePath.Root), token).AsTask(),
+                session.LStatAsync(_places.Of(IObjectStore.Config), token).AsTask()
+            );
+            return session.Metadata.KeepsModes
+                ? IObjectStore.ModeFor((int)(found[0]?.Mode ?? 0), (int)(found[1]?.Mode ?? 0))
+                : Modes.O700;
         }
 
         async Task<bool> RenameAsync(SftpSession session, Try number, CancellationToken token)

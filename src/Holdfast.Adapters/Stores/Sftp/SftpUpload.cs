@@ -44,8 +44,8 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     private SftpCheckpoint _start;
     private Task? _checkpoint;
 
-    /// <summary>Whether the file gets the metadata of the request. Otherwise it stays private, and must have no holes.</summary>
-    public bool SetsAttributes { get; init; } = true;
+    /// <summary>What the file gets in place of the metadata of the request; null for that. With these, it must have no holes.</summary>
+    public SftpAttributes? Attributes { get; init; }
 
     /// <summary>Whether a checkpoint may be beside the file.</summary>
     public bool HasCheckpoint => _checkpoint is not null;
@@ -126,7 +126,7 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
             else if (_dataEnd < _offset) await session.WriteAsync(handle, _offset - 1, [0], tryToken);
             if (mayWait && options.Syncs && session.Metadata.SetsOpenFiles && _offset <= LargestThatWaits && session.TryHold())
                 return await LeaveOpenAsync(session, handle, attributes, tryToken);
-            ending = session.End(handle, place, SetsAttributes ? attributes : null, options.Syncs);
+            ending = session.End(handle, place, Attributes is { IsEmpty: true } ? null : Attributes ?? attributes, options.Syncs);
         }
         catch
         {
