@@ -42,13 +42,23 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
                 if (Relation(stores[i].Store!, stores[j].Store!) is not { } relation) continue;
                 // The job leaves these out of the source around them.
                 if (stores[j].Field == "from" || (stores[i].Field == "from" && IsSavedSystem(stores[i].Store!) && !_inner.IsSystem(stores[j].Store!))) continue;
+                var mayExclude = stores[i].Field == "from" && job.Kind == JobKind.Backup && IsOnlyCopied(stores[i].Store!);
+                var inside = mayExclude ? PathIn(job, stores[i].Store!, stores[j].Store!) : null;
+                if (inside is { } path && !job.Filters.DecideFromRoot(path, true).Included) continue;
                 if (stores[i].Store == stores[j].Store && stores[i].Field == "to") continue; // reported as a duplicate name
                 var field = $"jobs.{job.Name}.to";
                 var place = config.OriginOf(field) ?? job.Place;
-                errors.Add(new ConfigError(place, field, relation, "stores that do not overlap", "choose directories that are not inside each other", stores[i].Store!.Place));
+                var remedy = "choose directories that are not inside each other" + (inside is null ? "" : $", or exclude /{inside}");
+                errors.Add(new ConfigError(place, field, relation, "stores that do not overlap", remedy, stores[i].Store!.Place));
             }
         }
     }
+
+    // The path that a store has for the filters of a job; null unless it is below that source.
+    private TreePath? PathIn(JobConfig job, StoreConfig source, StoreConfig inner) =>
+        source.Path is not null && inner.Path is not null && Below(Resolve(inner.Path).Path, Resolve(source.Path).Path) is { } inside
+            ? SourceList.Is(job.From) ? SourceList.Join(TreePath.From(source.Name), inside) : inside
+            : (TreePath?)null;
 
     private void Writers()
     {

@@ -27,6 +27,40 @@ public sealed class RepositoryWritingTests
         Assert.DoesNotContain(Note, await lab.RunAsync("run", "backup"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("data", "/backup")]
+    [InlineData("[data]", "/data/backup")]
+    public async Task A_repository_can_be_in_its_source_if_it_is_excluded(string from, string excluded)
+    {
+        using var lab = new RepositoryFixture();
+        lab.Stage.Write("data/file", "content");
+        Directory.CreateDirectory(lab.Place("data/backup"));
+        Configure("/other");
+        Assert.Contains(
+            $"or exclude {excluded}",
+            await lab.Stage.RunAsync(ExitCode.Usage, "run"),
+            StringComparison.Ordinal
+        );
+        Configure(excluded);
+
+        await lab.RunAsync("run");
+        await lab.RunAsync("restore", "data:.", "--at", "last", "--exact");
+
+        Assert.EndsWith("file=content", Assert.Single(await lab.RestoreAsync()), StringComparison.Ordinal);
+
+        void Configure(string pattern) =>
+            lab.Stage.Write(
+                "holdfast.yaml",
+                $$"""
+                stores:
+                  data: { kind: local, path: data }
+                  one: { kind: local, path: data/backup, format: restic, password: "file:password" }
+                jobs:
+                  backup: { kind: backup, from: {{from}}, to: one, exclude: [{{pattern}}] }
+                """
+            );
+    }
+
     [Fact]
     public async Task A_recovery_sheet_is_a_password_that_restic_takes_as_the_sheet_says()
     {
