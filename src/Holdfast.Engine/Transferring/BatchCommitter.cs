@@ -32,6 +32,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
     private long _batches;
     private volatile bool _withdrew;
     private volatile Task _sendingLarge = Task.CompletedTask;
+    private Task _lastLarge = Task.CompletedTask;
     private Exception? _failure;
     private StoreException? _full;
     private Batch _open;
@@ -179,13 +180,18 @@ internal sealed class BatchCommitter : IAsyncDisposable
         return batch;
     }
 
-    // While a large batch waits for the stages, no worker fills another one: each would keep its own in memory.
+    // No worker fills another large batch while two are in the stages: each would keep its own in memory.
     private ValueTask PassOnAsync(Batch? full)
     {
         if (full is null) return new ValueTask(_sendingLarge);
-        var sending = SendAsync(full).AsTask();
-        if (_job.Batch > TransferJob.DefaultBatch) _sendingLarge = sending;
-        return new ValueTask(sending);
+        if (_job.Batch <= TransferJob.DefaultBatch) return SendAsync(full);
+        return new ValueTask(_sendingLarge = SendLargeAsync(full, Interlocked.Exchange(ref _lastLarge, full.Ended.Task)));
+    }
+
+    private async Task SendLargeAsync(Batch batch, Task before)
+    {
+        await SendAsync(batch);
+        await Task.WhenAny(before, _stages);
     }
 
     private async ValueTask SendAsync(Batch batch)
