@@ -28,7 +28,7 @@ public sealed class SharedScans(string directory, Func<long> measureFree, TimePr
         {
             foreach (var (path, slot) in _slots)
             {
-                if (scope.Items?.Any(item => item.Path == path || path.IsBelow(item.Path)) != false)
+                if (scope.Items?.Any(item => path.IsIn(item.Path)) != false)
                 {
                     slot.IsDivided = false;
                     slot.Dispose();

@@ -45,7 +45,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             kept[true].LastOrDefault()
         );
         var (root, taken) = (Drafts.Of(last?.Tree), new List<SnapshotFile>());
-        _top = Drafts.FromRoot(current.Path);
+        _top = TreePath.FromAbsolute(current.Path);
         foreach (
             var (file, next) in kept[false]
                 .Select(one => (one, (SnapshotFile?)null))

@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Model;
 
@@ -7,12 +6,6 @@ namespace Holdfast.Adapters.Restic;
 /// <summary>Reads and rearranges directories in memory; see <see cref="Node.Draft"/>.</summary>
 internal static class Drafts
 {
-    /// <summary>A path of a machine, relative to its root.</summary>
-    public static TreePath FromRoot(string path) =>
-        TreePath.Trusted(
-            Encoding.UTF8.GetBytes(string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries)))
-        );
-
     /// <summary>The directory of a saved tree, or an empty one.</summary>
     public static Node Of(ObjectId? tree)
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Restic;
 
@@ -59,7 +60,7 @@ internal static class PathSpelling
         }
 
         async ValueTask<bool> HasAsync(string[] names) =>
-            (await reader.FollowAsync(root, Drafts.FromRoot(string.Join('/', names)), cancellation)).Count
+            (await reader.FollowAsync(root, TreePath.FromAbsolute(string.Join('/', names)), cancellation)).Count
             > names.Length;
     }
 }

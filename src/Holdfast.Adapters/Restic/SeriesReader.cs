@@ -110,7 +110,7 @@ internal sealed class SeriesReader(
             foreach (var (name, location) in sources.OrderByDescending(one => one.Value.Length))
             {
                 // A job leaves its other sources out of one around them.
-                var directory = Drafts.FromRoot(location);
+                var directory = TreePath.FromAbsolute(location);
                 var inner = counted.Where(one => one.Directory.IsBelow(directory)).Sum(one => one.Files);
                 var files = await CountFilesAsync(pair, directory, cancellation) - inner;
                 counted.Add((directory, files));
@@ -131,7 +131,7 @@ internal sealed class SeriesReader(
             .FirstOrDefaultAsync(cancellation);
         if (top?.Extra?.Names?.Location is not ['/', ..] location)
             return 0;
-        var saved = Drafts.FromRoot(location);
+        var saved = TreePath.FromAbsolute(location);
         var inside = wanted.IsBelow(saved) ? wanted.Rebase(saved, TreePath.Root) : TreePath.Root;
         if (saved != wanted && !saved.IsBelow(wanted) && !wanted.IsBelow(saved))
             return 0;
@@ -227,11 +227,19 @@ internal sealed class SeriesReader(
             );
         if (earlier.SelectMany(last => last.Excludes).Distinct().ToList() is [_, ..] patterns)
             yield return new Finding(
-                "restic-excludes",
+                Finding.ResticExcludes,
                 Severity.Warning,
                 TreePath.Root,
                 $"restic has left out {string.Join(", ", patterns)}; this job follows only its own filters",
                 "'holdfast explain PATH' shows whether it saves a path, and 'holdfast purge' removes one that it has saved"
+            );
+        else if (earlier.Count > 0)
+            yield return new Finding(
+                Finding.ResticExcludes,
+                Severity.Info,
+                TreePath.Root,
+                "restic does not record what --exclude-file and --exclude-if-present left out; this job follows only its own filters",
+                "if you used these, add filters to the job; 'holdfast purge' removes a path that it has saved"
             );
 
         static bool IsIn(string path, IEnumerable<string> directories) =>

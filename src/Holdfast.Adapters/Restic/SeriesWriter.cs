@@ -176,12 +176,8 @@ internal sealed class SeriesWriter(
 
     private static bool Overlaps(SnapshotFile snapshot, IEnumerable<string> places) =>
         snapshot
-            .Paths.Select(Drafts.FromRoot)
-            .Any(saved =>
-                places
-                    .Select(Drafts.FromRoot)
-                    .Any(place => place == saved || place.IsBelow(saved) || saved.IsBelow(place))
-            );
+            .Paths.Select(TreePath.FromAbsolute)
+            .Any(saved => places.Select(TreePath.FromAbsolute).Any(place => place.Overlaps(saved)));
 
     private static string[] With(IEnumerable<string> tags, string tag, bool has) =>
         [.. tags.Where(one => one != tag), .. has ? [tag] : Array.Empty<string>()];

@@ -28,9 +28,9 @@ internal sealed class SnapshotLayout(
                 TreePath.Root,
                 .. from outer in locations
                 from inner in locations
-                from top in outer.Select(Drafts.FromRoot)
-                from place in inner.Select(Drafts.FromRoot)
-                where outer.Key != inner.Key && (top.IsRoot || top == place || place.IsBelow(top))
+                from top in outer.Select(TreePath.FromAbsolute)
+                from place in inner.Select(TreePath.FromAbsolute)
+                where outer.Key != inner.Key && place.IsIn(top)
                 from directory in SourceList.Join(TreePath.From(outer.Key), place.Rebase(top, TreePath.Root)).AndAbove()
                 select directory,
                 .. locations.Where(source => source.Contains("/")).Select(source => TreePath.From(source.Key)),
@@ -49,13 +49,16 @@ internal sealed class SnapshotLayout(
         if (sources.Count > 0)
             unplaced.Add(top);
         else
-            await TryPlaceAsync(top, Drafts.FromRoot(path));
+            await TryPlaceAsync(top, TreePath.FromAbsolute(path));
         foreach (var source in sources.OrderBy(DepthOf).ThenBy(NameOf, StringComparer.Ordinal))
         {
             var name = NameOf(source);
             foreach (var place in PlacesOf(name))
             {
-                if (await TryPlaceAsync(source, Drafts.FromRoot(place), locations![name].Contains(place)) is { } added)
+                if (
+                    await TryPlaceAsync(source, TreePath.FromAbsolute(place), locations![name].Contains(place)) is
+                    { } added
+                )
                 {
                     places.Add(new SourcePlace(name, place, added));
                     break;
@@ -121,7 +124,7 @@ internal sealed class SnapshotLayout(
         (root.Subtree, top.Draft) = (snapshot.Tree, []);
         foreach (var (name, location, added) in snapshot.Own.Places.Reverse())
         {
-            var place = Drafts.FromRoot(location);
+            var place = TreePath.FromAbsolute(location);
             try
             {
                 var way = await reader.FollowAsync(root, place, cancellation);
@@ -148,7 +151,11 @@ internal sealed class SnapshotLayout(
 
     // Outer sources are placed first, and those that are no directories of the machine last.
     private int DepthOf(Node source) =>
-        locations![NameOf(source)].Select(place => Drafts.FromRoot(place).Depth).DefaultIfEmpty(int.MaxValue).Max();
+        locations!
+            [NameOf(source)]
+            .Select(place => TreePath.FromAbsolute(place).Depth)
+            .DefaultIfEmpty(int.MaxValue)
+            .Max();
 
     // A source that has no path, or whose path is taken, is saved under its name.
     private IEnumerable<string> PlacesOf(string name)

@@ -45,7 +45,7 @@ internal sealed class TreeDiff(BlobReader reader, Func<NodeChange, ValueTask> ta
         cancellation.ThrowIfCancellationRequested();
         if (Drafts.AreSame(old, tree))
         {
-            foreach (var (path, cause) in _earlier.Where(one => one.Key == directory || one.Key.IsBelow(directory)))
+            foreach (var (path, cause) in _earlier.Where(one => one.Key.IsIn(directory)))
                 Problems[path] = cause;
             return;
         }

@@ -33,7 +33,7 @@ internal sealed class TreeLayout(
         foreach (var same in later.GroupBy(move => move.At))
             await MoveAsync(top, [.. same], cancellation);
         var root = await RootOfAsync(current, cancellation);
-        var way = await reader.FollowAsync(root, Drafts.FromRoot(current.Path), cancellation);
+        var way = await reader.FollowAsync(root, TreePath.FromAbsolute(current.Path), cancellation);
         way[^1].Draft = await reader.ListAsync(top, cancellation);
         return root;
     }
@@ -44,7 +44,7 @@ internal sealed class TreeLayout(
         if (file.Own is { Places.Count: > 0 })
         {
             var top = (await SnapshotTop.FindAsync(reader, file, cancellation, sawDamage)).Node;
-            root.Draft = [TreeFormat.Rename(top, Drafts.FromRoot(file.Path).Name)];
+            root.Draft = [TreeFormat.Rename(top, TreePath.FromAbsolute(file.Path).Name)];
         }
         return root;
     }

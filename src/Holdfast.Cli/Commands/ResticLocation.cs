@@ -24,7 +24,8 @@ internal static class ResticLocation
         }
             ?? throw new CommandException(
                 ExitCode.Usage,
-                "write a server as s3://BUCKET/PREFIX?endpoint=URL, sftp://USER@HOST/PATH or rclone://REMOTE/PATH, and a directory with ./ before it"
+                (kind == "rest" ? "restic's REST server is not supported; reach its directory in another way: " : "")
+                    + "write a server as s3://BUCKET/PREFIX?endpoint=URL, sftp://USER@HOST/PATH or rclone://REMOTE/PATH, and a directory with ./ before it"
             );
     }
 

@@ -70,7 +70,7 @@ internal sealed class EnvironmentReader(HoldfastConfig config, EnvironmentSource
             if (listing.Problem is { } problem) found.Add(Task.FromResult(new PathAccessRow { Environment = source.Name, Message = problem }));
             foreach (var environment in listing.Environments.Where(environment => environment.State == EnvironmentState.Running))
             {
-                var mount = environment.Mounts.SelectMany(mount => stores.Find(mount.Source), (mount, directory) => new StoreMount(mount, directory)).FirstOrDefault(mount => Counts(environment.Name, mount.Directory) && (path == mount.Directory.Path || path.IsBelow(mount.Directory.Path)));
+                var mount = environment.Mounts.SelectMany(mount => stores.Find(mount.Source), (mount, directory) => new StoreMount(mount, directory)).FirstOrDefault(mount => Counts(environment.Name, mount.Directory) && path.IsIn(mount.Directory.Path));
                 if (mount is not null) found.Add(access.TestAsync(source, environment.Name, mount, path, cancellation));
             }
         }

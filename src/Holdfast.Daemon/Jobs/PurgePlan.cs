@@ -522,7 +522,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         return rest.IsEmpty ? null : TreePath.Trusted(rest[1..].ToArray());
     }
 
-    private bool IsWithin(TreePath name) => name == path || name.IsBelow(path);
+    private bool IsWithin(TreePath name) => name.IsIn(path);
 
     // Later names, hard links and copies are files of their own, which the source may still need.
     private async Task<List<string>> FindOtherNamesAsync(

@@ -207,7 +207,7 @@ internal sealed class CopyBackPlanner(
     private bool Stays(Change change, IPlanSink sink)
     {
         // Directories above what is restored are not part of it, and of some the copy knows the name alone.
-        var isPart = !request.KeepsPath || request.IsWhole || change.Path == _top || change.Path.IsBelow(_top);
+        var isPart = !request.KeepsPath || request.IsWhole || change.Path.IsIn(_top);
         if (change.Source is { Mtime: 0, Ctime: 0 })
             return true;
         if (change.Path.IsRoot && takesTop)

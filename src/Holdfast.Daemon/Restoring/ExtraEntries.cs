@@ -71,6 +71,9 @@ internal sealed class ExtraEntries(
     /// <summary>Where the sources of the snapshot began and ended.</summary>
     public required RecordedNames Recorded { get; init; }
 
+    /// <summary>What the snapshot left out by rules that it does not record; null if it records all.</summary>
+    public LeftOutEntries? LeftOut { get; init; }
+
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
 
@@ -172,10 +175,7 @@ internal sealed class ExtraEntries(
             change = change with { Destination = flagged with { IsImmutable = false } };
         if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
-        if (
-            Own.FirstOrDefault(one => one == there.Path || one.IsBelow(there.Path) || there.Path.IsBelow(one)) is
-            { IsRoot: false } own
-        )
+        if (Own.FirstOrDefault(one => one.Overlaps(there.Path)) is { IsRoot: false } own)
         {
             const string Stays = "Holdfast uses it, so what the snapshot does not have of it stays";
             if (request.IsExact && !there.IsDirectory && !_findings.Exists(one => one.Path == own))
@@ -244,8 +244,8 @@ internal sealed class ExtraEntries(
             );
     }
 
-    // A file with rules may have excluded itself. restic records no rules that it has read from files.
-    private static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
+    /// <summary>A file with rules may have excluded itself. restic records no rules that it has read from files.</summary>
+    public static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
         selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null))
         || tree.Parts.Any(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
 
@@ -283,6 +283,7 @@ internal sealed class ExtraEntries(
             || there.IsMountPoint
             || Recorded.IsInSkippedMount(path)
             || Recorded.IsBesideSources(path)
+            || LeftOut?.Has(there) == true
             || there.Unlisted is not null
         )
         {

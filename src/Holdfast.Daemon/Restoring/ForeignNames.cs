@@ -101,7 +101,7 @@ internal static class ForeignNames
         var tops = parts.SelectMany(part =>
             part.Copy.Source == path.Store && own is { } top ? [top] : SeriesChoice.TopsOf(part.Copy)
         );
-        var inner = tops.Where(top => top == place || place.IsBelow(top)).Append(TreePath.Root).MaxBy(top => top.Depth);
+        var inner = tops.Where(top => place.IsIn(top)).Append(TreePath.Root).MaxBy(top => top.Depth);
         foreach (var part in parts.OrderByDescending(part => part.Found!.Snapshot.Time))
         {
             if (part.Copy.Source == path.Store)
@@ -170,7 +170,7 @@ internal static class ForeignNames
         foreach (var top in SeriesChoice.TopsOf(series))
         {
             var (saved, wanted) = (Resolve(top), Resolve(path));
-            if (wanted == saved || wanted.IsBelow(saved))
+            if (wanted.IsIn(saved))
                 return wanted.Rebase(saved, top);
             if (saved.IsBelow(wanted) && saved == top)
                 return wanted;
@@ -179,20 +179,20 @@ internal static class ForeignNames
     }
 
     private static TreePath Resolve(TreePath path) =>
-        path.Utf8 is { } name ? SeriesChoice.FromRoot(new SystemPathResolver().Resolve($"/{name}").Path) : path;
+        path.Utf8 is { } name ? TreePath.FromAbsolute(new SystemPathResolver().Resolve($"/{name}").Path) : path;
 
     private static TreePath? OnMachine(HoldfastConfig config, StorePath path) =>
         SavedNames.InStore(path) is var place && config.FindStore(place.Store)?.Path is { } directory
-            ? SourceList.Join(SeriesChoice.FromRoot(directory), place.Path)
+            ? SourceList.Join(TreePath.FromAbsolute(directory), place.Path)
             : (TreePath?)null;
 
     // Names in a snapshot are relative to its top, or to the location of each entry there.
     private static IEnumerable<TreePath> NamesIn(RecordedSource? source, TreePath wanted) =>
         source?.List is null
-            ? [NameIn(SeriesChoice.FromRoot(source?.Location ?? ""), wanted)]
+            ? [NameIn(TreePath.FromAbsolute(source?.Location ?? ""), wanted)]
             : from one in SourceList.StoresOf(source.List).Zip(SourceList.StoresOf(source.Location))
-            let top = SeriesChoice.FromRoot(one.Second)
-            where top == wanted || top.IsBelow(wanted) || wanted.IsBelow(top)
+            let top = TreePath.FromAbsolute(one.Second)
+            where top.Overlaps(wanted)
             select SourceList.Join(TreePath.From(one.First), NameIn(top, wanted));
 
     private static TreePath NameIn(TreePath top, TreePath wanted) =>

@@ -34,7 +34,7 @@ internal sealed class FormerPlaces(IStateDb state, StoreFacts store)
         // Otherwise the same files were in another place.
         if (inner.Count == 0 && (top.IsRoot || SourceList.Is(recorded.Location)))
             return request;
-        var isInside = inner.Exists(move => request.Path == move.To || request.Path.IsBelow(move.To));
+        var isInside = inner.Exists(move => request.Path.IsIn(move.To));
         var former = request.As(SourceMove.Retrace(request.Path, inner));
         if (isInside && !request.KeepsPath && former.Outside(former.Path) == request.Outside(request.Path))
             return former;

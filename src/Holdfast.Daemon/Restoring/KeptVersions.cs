@@ -27,7 +27,7 @@ internal sealed class KeptVersions(IStateDb state, Func<RunRecord, bool> isOfSto
             if (!isOfStore(run) || run is { State: RunState.Succeeded, Tally.Touching: 0 }) continue;
             await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
             {
-                if (outcome.Operation.Path == path || outcome.Operation.Path.IsBelow(path)) Take(run, outcome);
+                if (outcome.Operation.Path.IsIn(path)) Take(run, outcome);
             }
         }
         return _found;

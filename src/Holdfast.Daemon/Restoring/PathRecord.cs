@@ -62,7 +62,7 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
     public async ValueTask<long?> FindLastVersionAsync(CancellationToken cancellation) =>
         await Records
             .Versions.OfStoreAsync(Pair.DestinationUuid, cancellation)
-            .Where(version => version.Path == Path || version.Path.IsBelow(Path))
+            .Where(version => version.Path.IsIn(Path))
             .Select(version => (long?)version.Span.Until)
             .MaxAsync(cancellationToken: cancellation);
 
@@ -155,7 +155,7 @@ internal sealed record PathRecord(IStateDb Records, SyncPair Pair, TreePath Path
             .Select(rows => rows.Left!.Path);
 
     /// <summary>Whether a path is this one, or below it.</summary>
-    public bool Covers(TreePath path) => Path.IsRoot || path == Path || path.IsBelow(Path);
+    public bool Covers(TreePath path) => path.IsIn(Path);
 
     private bool IsUnsaved(Outcome outcome) =>
         outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && Covers(outcome.Operation.Path);

@@ -33,7 +33,7 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     public StorePath Saved => saved;
 
     /// <summary>Whether a path of the record is the directory, or is in it.</summary>
-    public bool Contains(TreePath path) => path == saved.Path || path.IsBelow(saved.Path);
+    public bool Contains(TreePath path) => path.IsIn(saved.Path);
 
     /// <summary>The path in the store of a path of the record, which has a directory for each source of a list.</summary>
     public TreePath InStore(TreePath path) => saved.Store == directory.Store ? path : SourceList.Within(path);

@@ -151,10 +151,10 @@ internal sealed class RecordedNames
     /// <summary>Whether a path is beside the sources of a list or the paths that restic has saved, and in none of them.</summary>
     public bool IsBesideSources(TreePath path) =>
         (_places.Count > 0 && !_places.ContainsKey(TreePath.Show(path.Top)))
-        || (Paths.Count > 0 && !Paths.Any(top => top == path || top.IsBelow(path) || path.IsBelow(top)));
+        || (Paths.Count > 0 && !Paths.Any(top => top.Overlaps(path)));
 
     /// <summary>Whether restic has saved only some paths below a directory.</summary>
-    public bool HasPartOf(TreePath path) => Paths.Count > 0 && !Paths.Any(top => top == path || path.IsBelow(top));
+    public bool HasPartOf(TreePath path) => Paths.Count > 0 && !Paths.Any(top => path.IsIn(top));
 
     /// <summary>Whether a path is in a file system that the snapshot skipped.</summary>
     public bool IsInSkippedMount(TreePath path) =>
@@ -187,7 +187,7 @@ internal sealed class RecordedNames
     public IEnumerable<TreePath> PartsOf(TreePath place) =>
         from top in Paths.Count > 0 && _places.Count == 0 ? Paths : Sources.Select(one => one.Top)
         from saved in OnMachine(top)
-        where saved == place || saved.IsBelow(place) || place.IsBelow(saved)
+        where saved.Overlaps(place)
         select place.IsBelow(saved) ? place.Rebase(saved, top) : top;
 
     /// <summary>The path of a place on its machine; null unless the tree has all of that place.</summary>
@@ -263,7 +263,7 @@ internal sealed class RecordedNames
         from location in new[] { LocationOf(path), TargetOf(LocationOf(path)) }.Distinct()
         where location.StartsWith('/')
         select SourceList.Join(
-            SeriesChoice.FromRoot(location),
+            TreePath.FromAbsolute(location),
             SourceList.Is(Location) ? SourceList.Within(path) : path
         );
 

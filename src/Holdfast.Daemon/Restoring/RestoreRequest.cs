@@ -37,7 +37,7 @@ public sealed record RestoreRequest
     /// <summary>The name that a path gets at the place of the restore.</summary>
     internal TreePath Outside(TreePath path)
     {
-        if (NewName is { } name && (path == Path || path.IsBelow(Path) || StaleLogs.DatabaseOf(path) == Path)) path = Path.Parent.Child([.. name.Span, .. path.Bytes[Path.Bytes.Length..]]);
+        if (NewName is { } name && (path.IsIn(Path) || StaleLogs.DatabaseOf(path) == Path)) path = Path.Parent.Child([.. name.Span, .. path.Bytes[Path.Bytes.Length..]]);
         return Base.IsRoot ? path : path == Base ? TreePath.Root : TreePath.Trusted(path.Bytes[(Base.Bytes.Length + 1)..].ToArray());
     }
 
@@ -80,8 +80,8 @@ public sealed record RestoreRequest
         var parts = (
             from name in SourceList.StoresOf(source)
             let top = TreePath.From(name)
-            where Path.IsRoot || Path == top || Path.IsBelow(top)
-            let chosen = Chosen?.Where(path => path == top || path.IsBelow(top)).Select(SourceList.Within).ToList()
+            where Path.IsRoot || Path.IsIn(top)
+            let chosen = Chosen?.Where(path => path.IsIn(top)).Select(SourceList.Within).ToList()
             where chosen is not { Count: 0 }
             select (this with
             {
@@ -108,6 +108,9 @@ public sealed record RestoreRequest
 
     /// <summary>Whether <see cref="Snapshot"/> was chosen because it is the newest, and not by its name.</summary>
     internal bool WantsLatest { get; init; }
+
+    /// <summary>Whether <see cref="Snapshot"/> was not named by the user, but chosen as the last one of its source.</summary>
+    internal bool IsLastOfSource { get; init; }
 
     /// <summary>Disks of other stores that are not connected, and that might have been chosen otherwise.</summary>
     internal IReadOnlyList<KnownDisk> AbsentDisks { get; init; } = [];

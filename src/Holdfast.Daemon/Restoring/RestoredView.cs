@@ -262,7 +262,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public TreePath Inside(TreePath path) =>
         request.NewName is not null
         && Outside(request.Path) is var file
-        && (path == file || path.IsBelow(file) || StaleLogs.DatabaseOf(path) == file)
+        && (path.IsIn(file) || StaleLogs.DatabaseOf(path) == file)
             ? TreePath.Trusted([.. request.Path.Bytes, .. path.Bytes[file.Bytes.Length..]])
         : _base.IsRoot ? path
         : SourceList.Join(_base, path);

@@ -111,7 +111,7 @@ internal sealed class SavedNames(HoldfastConfig config, IPathResolver paths)
             ? new StorePath(job.From!, SourceList.Join(TreePath.From(place.Store), place.Path))
             : place;
 
-    private static bool IsWithin(TreePath path, TreePath top) => top.IsRoot || path == top || path.IsBelow(top);
+    private static bool IsWithin(TreePath path, TreePath top) => path.IsIn(top);
 
     private JobConfig? ListOf(string store) =>
         !config.IsDestination(store) && JobsOf(store).All(job => SourceList.Is(job.From))

@@ -127,7 +127,7 @@ internal sealed record SavedPlace(
     private SavedPlace InNearestDirectory(IEnumerable<SavedEntry> tops)
     {
         var nearest = tops.Select(one => one.Row)
-            .Where(top => Request.Path == top.Path || Request.Path.IsBelow(top.Path))
+            .Where(top => Request.Path.IsIn(top.Path))
             .SelectMany(top => (top.IsDirectory ? top.Path : top.Path.Parent).AndAbove())
             .FirstOrDefault(above => above.Utf8 is { } name && System.IO.Directory.Exists(Path.Join(Directory, name)));
         if (nearest.IsRoot)

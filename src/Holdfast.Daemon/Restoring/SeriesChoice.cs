@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -134,9 +133,6 @@ internal static class SeriesChoice
     public static bool AreOfOneSource(RecordedCopy one, RecordedCopy other) =>
         one.Source == other.Source && Series.HostOf(one.Pair.Job) == Series.HostOf(other.Pair.Job);
 
-    /// <summary>A path of a machine, relative to its root.</summary>
-    public static TreePath FromRoot(string path) => TreePath.Trusted(Encoding.UTF8.GetBytes(path.Trim('/')));
-
     /// <summary>What another program has saved in a series, relative to the root; none if that is the source of a job.</summary>
     public static TreePath[] TopsOf(RecordedCopy series) =>
         series.Source.StartsWith('/')
@@ -144,13 +140,12 @@ internal static class SeriesChoice
             [
                 .. series
                     .Source.Split(",/")
-                    .Select(path => FromRoot($"/{path}/".Replace("/./", "/", StringComparison.Ordinal))),
+                    .Select(path => TreePath.FromAbsolute($"/{path}/".Replace("/./", "/", StringComparison.Ordinal))),
             ]
             : [];
 
     /// <summary>Whether such a series has a path, or a part of it.</summary>
-    public static bool Covers(RecordedCopy series, TreePath path) =>
-        TopsOf(series).Any(top => top == path || top.IsBelow(path) || path.IsBelow(top));
+    public static bool Covers(RecordedCopy series, TreePath path) => TopsOf(series).Any(top => top.Overlaps(path));
 
     private static bool SharesTree(SavedPart part, SavedPart chosen) =>
         part == chosen

@@ -84,25 +84,12 @@ internal static class SnapshotFindings
         var findings = new List<Finding>();
         foreach (var part in tree.Parts)
         {
-            // restic has no guard against saving a disk that is not mounted.
             if (
-                request is not { Snapshot: not null, WantsLatest: false }
+                request is not { Snapshot: not null, WantsLatest: false, IsLastOfSource: false }
                 && Series.IsOfOtherProgram(part.Copy.Pair.Job)
-                && part.Found?.Snapshot is { Files: 0, Number: var number }
-                && (await state.Snapshots.ListAsync(part.Copy.Pair, number, int.MaxValue, cancellation)).FirstOrDefault(
-                    one => one.Files > 0
-                )
-                    is { } full
+                && part.Found is not null
             )
-                findings.Add(
-                    new Finding(
-                        Note,
-                        Severity.Warning,
-                        request.Path,
-                        "this snapshot has no files, unlike earlier ones",
-                        $"for the last one with files, use: --at {full.Run}"
-                    )
-                );
+                findings.AddRange(await new EmptiedPaths(state, part).FindAsync(request.Path, cancellation));
             var first = await Questions.FindMassChangeAsync(state, part.Copy.Pair.Job, store, cancellation);
             if (
                 first is null

@@ -172,10 +172,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
         if (to.GetCapability<IPrivilegeStore>() is { } local)
         {
-            var missing = local
-                .ListMissingMounts()
-                .Where(mount => top.IsRoot || mount == top || mount.IsBelow(top) || top.IsBelow(mount))
-                .ToList();
+            var missing = local.ListMissingMounts().Where(mount => mount.Overlaps(top)).ToList();
             // A later mount would hide the files.
             if (missing.Except(await past.WithoutEntriesAsync(missing, cancellation)).ToList() is [var absent, ..])
                 throw new RestoreException(
@@ -212,6 +209,10 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Older = older,
             Gaps = gaps,
             Recorded = recorded,
+            LeftOut =
+                request.IsExact && ExtraEntries.HasUnknownRules(saved.Tree, selections)
+                    ? await LeftOutEntries.ReadAsync(saved.Tree, cancellation)
+                    : null,
             RunningConfig =
                 place is not null && request.RunningConfig is { } config ? OverlapValidator.Below(config, place) : null,
             Own = place is not null

@@ -48,7 +48,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
         )
             former[to] = former.Remove(from, out var first) ? first : from;
         var found = new Dictionary<TreePath, SavedEntry>();
-        foreach (var (name, then) in former.Where(one => one.Key == top || one.Key.IsBelow(top)))
+        foreach (var (name, then) in former.Where(one => one.Key.IsIn(top)))
         {
             if (await tree.FindAsync(then, cancellation) is { Row.IsDirectory: false } saved)
                 found[name] = saved;
@@ -116,7 +116,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
             var path = SourceMove.PathNow(saved.Row.Path, saved.Row.GoneAt, moves);
             if (
                 path != saved.Row.Path
-                && (path == top || path.IsBelow(top) || top.IsBelow(path))
+                && path.Overlaps(top)
                 && !path.IsRoot
                 && !await path.AndAbove().ToAsyncEnumerable().AnyAsync(IsInTheWayAsync, cancellation)
                 && found.GetValueOrDefault(path)?.Row.GoneAt > saved.Row.GoneAt is false

@@ -44,7 +44,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
                 continue;
             }
             var inside = new ListRequest(Scope.Of([new ScopeItem(name, true)]), FilterSet.Empty);
-            var entries = await store.ListAsync(inside, cancellation).Where(entry => entry.Path == name || entry.Path.IsBelow(name)).ToListAsync(cancellation);
+            var entries = await store.ListAsync(inside, cancellation).Where(entry => entry.Path.IsIn(name)).ToListAsync(cancellation);
             if (!force && !await entries.ToAsyncEnumerable().AllAsync((entry, token) => WasLeftByAsync(run, entry, token), cancellation)) break;
             _directories.Clear(name);
             entries.Reverse();

@@ -104,7 +104,7 @@ public sealed class Differ(DiffOptions options)
     {
         if (_missing.Length == 0) return false;
         foreach (var mount in _missing)
-            if (path == mount || path.IsBelow(mount) || (isGone && mount.IsBelow(path))) return true;
+            if (path.IsIn(mount) || (isGone && mount.IsBelow(path))) return true;
         return false;
     }
 

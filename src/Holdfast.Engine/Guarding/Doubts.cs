@@ -30,5 +30,5 @@ public sealed record Doubts
     };
 
     /// <summary>Whether the deletion of a name is doubted.</summary>
-    public bool IsRemoval(TreePath path) => Everything || Removals || Directories.Any(directory => path == directory || path.IsBelow(directory));
+    public bool IsRemoval(TreePath path) => Everything || Removals || Directories.Any(directory => path.IsIn(directory));
 }

@@ -285,7 +285,8 @@ public static class PlanGuard
             .Prepend((Name: "the source", Now: plan.SourceFiles, Files: total))
             .FirstOrDefault(one => one.Files - one.Now > (one.Now == 0 ? 0 : Math.Max(one.Now, FewFiles)));
         if (source is null) return null;
-        var message = $"this is the first run of this machine, and {source} has {HumanFormat.Of(now, "file")} where {host ?? "the last snapshot of restic"} had {HumanFormat.Count(files)}; nothing was changed. "
+        var before = host is null && now == 0 ? "restic has saved some" : $"{host ?? "the last snapshot of restic"} had {HumanFormat.Count(files)}";
+        var message = $"this is the first run of this machine, and {source} has {HumanFormat.Of(now, "file")} where {before}; nothing was changed. "
             + (host is null ? "If files are missing, restore them first" : $"If it replaces that machine, add 'snapshot-host: {host}' to the store, and restore the source");
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }

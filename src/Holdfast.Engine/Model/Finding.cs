@@ -48,6 +48,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of the note that a run has created a repository.</summary>
     public const string NewRepository = "new-repository";
 
+    /// <summary>Code of the finding that a job does not take over what restic excluded.</summary>
+    public const string ResticExcludes = "restic-excludes";
+
     /// <summary>Code of findings about what no job saves, such as a destination inside its source.</summary>
     public const string LeftOut = "left-out";
 

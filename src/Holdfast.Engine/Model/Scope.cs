@@ -23,7 +23,7 @@ public sealed class Scope
     public bool IsAll => Items is null;
 
     /// <summary>Whether it has a directory with everything below it.</summary>
-    public bool HasAllOf(TreePath directory) => Items?.Any(item => item.Deep && (directory == item.Path || directory.IsBelow(item.Path))) != false;
+    public bool HasAllOf(TreePath directory) => Items?.Any(item => item.Deep && directory.IsIn(item.Path)) != false;
 
     /// <summary>A scope of some names; sorted, and freed of what a deep item already covers.</summary>
     public static Scope Of(IEnumerable<ScopeItem> items)
@@ -34,7 +34,7 @@ public sealed class Scope
         TreePath? deep = null;
         foreach (var item in sorted)
         {
-            if (deep is { } above && (item.Path == above || item.Path.IsBelow(above))) continue;
+            if (deep is { } above && item.Path.IsIn(above)) continue;
             if (kept.Count > 0 && kept[^1].Path == item.Path) continue;
             if (item.Deep)
             {

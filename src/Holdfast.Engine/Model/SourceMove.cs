@@ -47,9 +47,7 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
         moves
             .GroupBy(move => move.At)
             .Aggregate(path, (at, same) =>
-                same.Where(move => at == move.From || at.IsBelow(move.From))
-                    .Select(move => at.Rebase(move.From, move.To))
-                    .FirstOrDefault(at)
+                same.Where(move => at.IsIn(move.From)).Select(move => at.Rebase(move.From, move.To)).FirstOrDefault(at)
             );
 
     /// <summary>The path that one had before some moves.</summary>

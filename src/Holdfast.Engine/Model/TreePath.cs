@@ -122,6 +122,16 @@ public readonly struct TreePath : IEquatable<TreePath>
         : IsBelow(from) ? to.Child(Bytes[(from.Bytes.Length + 1)..])
         : this;
 
+    /// <summary>An absolute path of a machine, relative to its root.</summary>
+    public static TreePath FromAbsolute(string path) =>
+        Trusted(Encoding.UTF8.GetBytes(string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries))));
+
+    /// <summary>Whether this path is <paramref name="directory"/>, or lies below it.</summary>
+    public bool IsIn(TreePath directory) => this == directory || IsBelow(directory);
+
+    /// <summary>Whether one of two paths is in the other.</summary>
+    public bool Overlaps(TreePath other) => IsIn(other) || other.IsBelow(this);
+
     /// <summary>Whether this path lies below <paramref name="directory"/>. Everything but the root lies below the root.</summary>
     public bool IsBelow(TreePath directory) =>
         directory.IsRoot

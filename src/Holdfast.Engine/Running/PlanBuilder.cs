@@ -243,7 +243,7 @@ internal sealed class PlanBuilder : IPlanSink
         _fileSystems.Add(entry.Path);
         // Recorded before anything below it is copied: when the disk is missing at the next run, its files are not taken for deleted.
         // Below a missing one nothing is copied.
-        return _mounts is not null && entry.Unlisted is null && !_missingMounts.Any(mount => entry.Path == mount || entry.Path.IsBelow(mount)) ? RecordMountAsync(entry.Path, cancellation) : ValueTask.CompletedTask;
+        return _mounts is not null && entry.Unlisted is null && !_missingMounts.Any(mount => entry.Path.IsIn(mount)) ? RecordMountAsync(entry.Path, cancellation) : ValueTask.CompletedTask;
     }
 
     private void SawDestination(Entry entry)

@@ -59,7 +59,7 @@ public sealed record RestoreMark(TreePath Path, string Command, DateTimeOffset S
     /// <summary>Whether this restore does all that another one does.</summary>
     public bool Covers(RestoreMark other)
     {
-        return other.Name == Name || (!IsSelection && (Path.IsRoot || other.Path == Path || other.Path.IsBelow(Path)));
+        return other.Name == Name || (!IsSelection && other.Path.IsIn(Path));
     }
 
     /// <summary>Writes it to a store.</summary>

@@ -50,7 +50,7 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
     }
 
     /// <summary>Whether somebody has approved that a name is removed.</summary>
-    public bool IsApproved(TreePath path) => ApprovedMounts.Any(mount => path == mount || path.IsBelow(mount));
+    public bool IsApproved(TreePath path) => ApprovedMounts.Any(mount => path.IsIn(mount));
 
     /// <summary>Adds to a plan that is applied later what sets the times of the directories it changes: those of its own run were set then.</summary>
     public async Task FinishDirectoriesAsync(CancellationToken cancellation)

@@ -36,7 +36,7 @@ internal sealed class UnsavedFiles(RunRequest request, IReadOnlyList<MissingMoun
             return;
         if (!Applies || change.Source is not { IsDirectory: false, IsUnexamined: false })
             return;
-        if (missing.FirstOrDefault(one => change.Path == one.Path || change.Path.IsBelow(one.Path)) is { } mount)
+        if (missing.FirstOrDefault(one => change.Path.IsIn(one.Path)) is { } mount)
             Add(mount.Path, $"a mount is missing: {mount.Reason}", MissingMount.Remedy(request.Run.Id));
         else if (_skippedMount is { } skipped && change.Path.IsBelow(skipped))
             Add(

@@ -98,7 +98,15 @@ internal static class BackupCall
             found.Add((part, inside, await states.AnyAsync(one => !one.Row.IsDirectory, cancellation), isPart));
         }
         if (found.Count == 0)
-            return call;
+        {
+            var parts = copies.SelectMany(SeriesChoice.TopsOf).Where(top => top.IsBelow(path)).Distinct().ToList();
+            return parts.Count == 0 || call.Request.Command != CommandNames.Restore
+                ? call
+                : throw new RestoreException(
+                    $"no snapshot has all of {given}; restic has saved these parts, which are restored one by one: "
+                        + string.Join(", ", parts.Select(part => $"/{part}").Order(StringComparer.Ordinal))
+                );
+        }
         var (chosen, saved, _, _) = found.MinBy(one =>
             (
                 one.Part.Copy.Pair.Job != moment?.Snapshot?.Job,

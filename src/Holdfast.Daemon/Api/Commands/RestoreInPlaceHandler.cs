@@ -111,7 +111,7 @@ internal static class RestoreInPlaceHandler
                 Series.HostOf(pair.Job) == Series.HostOf(first.Job)
                 || (
                     isNewer
-                    && places.Exists(place => SeriesChoice.Covers(part.Copy, SeriesChoice.FromRoot(place.Directory)))
+                    && places.Exists(place => SeriesChoice.Covers(part.Copy, TreePath.FromAbsolute(place.Directory)))
                 )
             select (pair.Job, part.Found!.Snapshot, isNewer);
         foreach (var (job, snapshot, isNewer) in others)
@@ -187,6 +187,7 @@ internal static class RestoreInPlaceHandler
                 request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
                 {
                     WantsLatest = false,
+                    IsLastOfSource = true,
                 }
             );
     }

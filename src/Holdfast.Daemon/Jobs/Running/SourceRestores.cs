@@ -99,8 +99,7 @@ internal sealed class SourceRestores(StoreOpener stores, IStore source, TimeProv
         return found;
     }
 
-    private static bool Overlap(TreePath left, TreePath right) =>
-        left.IsRoot || right.IsRoot || left == right || left.IsBelow(right) || right.IsBelow(left);
+    private static bool Overlap(TreePath left, TreePath right) => left.Overlaps(right);
 
     // The source itself, and directories above and in it. Each comes with the path that the source has in it.
     private IEnumerable<(string? Directory, TreePath Inside)> Places(IReadOnlyList<TreePath> marked)

@@ -54,11 +54,7 @@ public sealed class EarlierHistoryTests : IDisposable
         var (code, told) = await Stage.TryAsync("run", "all");
 
         Assert.NotEqual(ExitCode.Done, code);
-        Assert.Contains(
-            "the source two has 0 files where the last snapshot of restic had 1",
-            told,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("the source two has 0 files where restic has saved some", told, StringComparison.Ordinal);
         Stage.Write("two/other", "back");
         await _repository.RunAsync("run", "all");
         await _repository.ResticAsync("restore", "latest", "--path", Stage.Place("two"), "--target", "back");
@@ -275,8 +271,54 @@ public sealed class EarlierHistoryTests : IDisposable
             "./back"
         );
 
-        Assert.Contains("has no files, unlike earlier ones", told, StringComparison.Ordinal);
+        Assert.Matches("has no files in .*data, unlike earlier ones", told);
         Assert.Contains("empty-source", await Stage.RunAsync(null, "run", "backup"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data", "--to", "./back")]
+    [InlineData("", "--to", "./back")]
+    [InlineData("", "--in-place", "--force")]
+    public async Task A_restore_names_the_one_of_several_paths_that_restic_saved_empty(
+        string path,
+        string option,
+        string value
+    )
+    {
+        await BeginAsync();
+        await BackUpAsync("2025-01-01", "data", "two");
+        File.Delete(Stage.Place("data/kept"));
+        File.Delete(Stage.Place("data/gone"));
+        await BackUpAsync("2025-01-02", "data", "two");
+        string[] paths = path.Length > 0 ? [Stage.Place(path)] : [];
+
+        var told = await Stage.RunAsync(
+            ExitCode.Failed,
+            ["restore", "--backup", "./one", "--password-file", "password", .. paths, option, value]
+        );
+
+        Assert.Matches("has no files in .*data, unlike earlier ones", told);
+    }
+
+    [Theory]
+    [InlineData(true, ExitCode.Failed)]
+    [InlineData(false, ExitCode.Done)]
+    public async Task An_empty_directory_inside_a_path_counts_if_another_took_its_place(bool isOther, ExitCode exit)
+    {
+        await BeginAsync();
+        Stage.Write("data/disk/photo", "on the disk");
+        await BackUpAsync("2025-01-01", "data");
+        if (isOther)
+            Directory.Move(Stage.Place("data/disk"), Stage.Place("unmounted"));
+        else
+            File.Delete(Stage.Place("data/disk/photo"));
+        Directory.CreateDirectory(Stage.Place("data/disk"));
+        await BackUpAsync("2025-01-02", "data");
+        await BackUpAsync("2025-01-03", "data");
+
+        var told = await Stage.RunAsync(exit, "restore", "data:.", "--at", "2025-02-01", "--to", "./back");
+
+        Assert.Equal(isOther, told.Contains("data/disk, unlike earlier ones", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -632,6 +674,20 @@ public sealed class EarlierHistoryTests : IDisposable
             left.AddRange(Stage.Tree($"back{index}"));
         }
         Assert.Equal(["two/work/f=precious", "work/f=precious"], left);
+    }
+
+    [Fact]
+    public async Task A_directory_whose_parts_were_saved_one_by_one_names_them()
+    {
+        await BeginAsync();
+        await BackUpAsync("2025-01-01", "data");
+        await BackUpAsync("2025-01-02", "two");
+        string[] restore = ["restore", "--backup", "./one", "--password-file", "password", "--to", "./back"];
+
+        var told = await Stage.RunAsync(ExitCode.Usage, [.. restore, Stage.Place("")]);
+
+        Assert.Contains($"one by one: {Stage.Place("data")}, {Stage.Place("two")}", told, StringComparison.Ordinal);
+        Assert.Contains("--exclude-file", await _repository.RunAsync("run"), StringComparison.Ordinal);
     }
 
     private async Task BeginAsync()

@@ -609,15 +609,22 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/doc", "saved");
         Stage.Write("data/videos/film", "excluded");
+        Stage.Write("data/videos/cut", "excluded");
         Stage.Write("rules", "videos");
         await _repository.ResticAsync("init");
         await _repository.ResticAsync("backup", "--exclude-file", "rules", Stage.Place("data"));
         Stage.Write("data/planted", "later");
+        Stage.Write("data/videos/cut", "changed since");
+        Stage.Write("data/videos/new", "added since");
+        File.Move(Stage.Place("data/doc"), Stage.Place("data/doc.locked"));
         Stage.Time.Advance(TimeSpan.FromHours(1));
 
         await _repository.RunAsync("restore", "data:.", "--exact");
 
-        Assert.Equal(["doc=saved", "videos/film=excluded"], Stage.Tree("data"));
+        Assert.Equal(
+            ["doc=saved", "videos/cut=changed since", "videos/film=excluded", "videos/new=added since"],
+            Stage.Tree("data")
+        );
     }
 
     [Fact]
