@@ -8,12 +8,12 @@ internal sealed class RepositoryCases(BenchFixture lab, string source, MinioServ
 {
     // As long as a generated one, for which Holdfast makes a key that takes less time to open.
     private const string Password = "0123456789abcdef0123456789abcdef";
+    private const string Keys = $"AWS_ACCESS_KEY_ID={MinioServer.User} AWS_SECRET_ACCESS_KEY={MinioServer.Password}";
     private readonly string _top = server?.Bucket ?? lab.Fresh("backup", "24G");
     private string _flags = "";
 
     private string Restic =>
-        $"AWS_ACCESS_KEY_ID={MinioServer.User} AWS_SECRET_ACCESS_KEY={MinioServer.Password} "
-        + $"RESTIC_PASSWORD={Password} restic -q --cache-dir {lab.Options.Work}/cache "
+        $"{Keys} RESTIC_PASSWORD={Password} restic -q --cache-dir {lab.Options.Work}/cache "
         + $"-r {(server is null ? _top : $"s3:{server.Endpoint}/bench")}/theirs";
 
     public static void OnDisk(BenchFixture lab) => new RepositoryCases(lab, lab.Source()).Compare();
@@ -65,11 +65,11 @@ internal sealed class RepositoryCases(BenchFixture lab, string source, MinioServ
         }
     }
 
-    /// <summary>The peak memory of two backups of many tiny files, each with a content of its own.</summary>
+    /// <summary>The peak memory of two backups of three times as many tiny files, each with a content of its own.</summary>
     public static void Memory(BenchFixture lab)
     {
         var source = lab.Fresh("source", "8G", "inline");
-        MemoryCases.MakeTiny(source, lab.Options.Files, haveNumbers: true);
+        MemoryCases.MakeTiny(source, 3 * lab.Options.Files, haveNumbers: true);
         var cases = new RepositoryCases(lab, source);
         Pairs.Run("first backup", 0.8, "restic", 1, cases.BeginOurs, cases.BeginTheirs, warmsUp: false);
         Pairs.Run("nothing changed", 0.2, "restic", 1, cases.SaveOurs, cases.SaveTheirs, warmsUp: false);
@@ -126,18 +126,16 @@ internal sealed class RepositoryCases(BenchFixture lab, string source, MinioServ
             () => Shell.Measure($"{Restic} check --read-data")
         );
         // Like restic, this does not read the source.
-        if (server is null)
-            Pairs.Run(
-                "the backup alone",
-                0.8,
-                "restic",
-                pairs,
-                () =>
-                    Shell.Measure(
-                        $"{lab.Holdfast} verify --read --backup {_top}/ours --password-file {lab.Options.Work}/password"
-                    ),
-                () => Shell.Measure($"{Restic} check --read-data")
-            );
+        var place = server is null ? $"{_top}/ours" : $"'s3://bench/ours?endpoint={server.Endpoint}'";
+        var alone = $"verify --read --backup {place} --password-file {lab.Options.Work}/password";
+        Pairs.Run(
+            "the backup alone",
+            0.8,
+            "restic",
+            pairs,
+            () => Shell.Measure($"{Keys} {lab.Holdfast} {alone}"),
+            () => Shell.Measure($"{Restic} check --read-data")
+        );
 
         Cost Counted(int side, Func<Cost> work)
         {
