@@ -22,6 +22,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         async Task<RunRecord> StepsAsync(SyncSteps steps)
         {
             // 1. Scan, 2. diff and 3. plan. They are one stream, so that no tree is held in memory.
+            // A plan that no guard can refuse is already transferred while it is made.
             var plan = await steps.PlanAsync(cancellation);
 
             // 4. Guard. What needs approval, or has no room, is held back.

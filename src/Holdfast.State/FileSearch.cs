@@ -145,7 +145,7 @@ internal sealed class FileSearch(Gate reader, FileQuery query)
             var next = SnapshotRows.From(connection, leg.Id, state.Until);
             deleted = next is { Gap: { } gap } && next.Number > state.Until ? gap.Time : next?.Time;
         }
-        var modified = TimeOf(row.AsSaved().Mtime);
+        var modified = FileTimes.ToTime(row.AsSaved().Mtime);
         return new FoundFile(CursorOf(leg.Id, key), leg.Job, leg.Store, row.Path, row.Kind, row.Size, modified, null)
         {
             Deleted = deleted,
@@ -192,7 +192,7 @@ internal sealed class FileSearch(Gate reader, FileQuery query)
             version.Path,
             version.Was?.Kind,
             version.Was?.Size ?? 0,
-            version.Was is { } was ? TimeOf(was.Mtime) : null,
+            version.Was is { } was ? FileTimes.ToTime(was.Mtime) : null,
             null
         )
         {
@@ -222,8 +222,6 @@ internal sealed class FileSearch(Gate reader, FileQuery query)
             .Bind(5, new JsonArray([.. query.Jobs.Select(job => JsonValue.Create(job))]).ToJsonString());
 
     private static byte[] Later(byte[] left, byte[] right) => KeyOrder.Compare(left, right) > 0 ? left : right;
-
-    private static DateTimeOffset TimeOf(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
 
     private static string CursorOf(long number, byte[] key) =>
         string.Create(CultureInfo.InvariantCulture, $"{number}.{Convert.ToHexStringLower(key)}");

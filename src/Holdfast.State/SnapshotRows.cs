@@ -68,7 +68,7 @@ internal static class SnapshotRows
                     + "coalesce((SELECT max(time_ns) FROM snapshots WHERE leg = ?1 AND time_ns <= ?2), 0)"
             )
             .Bind(1, leg)
-            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .Bind(2, FileTimes.Of(since))
             .First();
         return lost < 0 ? null : lost;
     }
@@ -78,7 +78,7 @@ internal static class SnapshotRows
         connection
             .Prepare("SELECT coalesce(sum(changed), 0) FROM snapshots WHERE leg = ?1 AND time_ns >= ?2")
             .Bind(1, leg)
-            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .Bind(2, FileTimes.Of(since))
             .First();
 
     /// <summary>See <see cref="ISnapshots.CountOverwrittenAsync"/>.</summary>
@@ -106,8 +106,8 @@ internal static class SnapshotRows
                     + $"AND until >= ({First} ?2 AND r.started > ({Approved})) AND since < ({First} ?3) AND hash <> ({Present})"
             )
             .Bind(1, pair.Id)
-            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
-            .Bind(3, (resting - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .Bind(2, FileTimes.Of(since))
+            .Bind(3, FileTimes.Of(resting))
             .Bind(4, pair.Job)
             .Bind(5, pair.DestinationUuid)
             .Bind(6, keys?.First ?? [0])
@@ -142,8 +142,6 @@ internal static class SnapshotRows
         Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks, long.MinValue / 200, (long.MaxValue - ClockSlack) / 100)
         * 100;
 
-    private static DateTimeOffset Time(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
-
     private static long Bit(bool isSet) => isSet ? 1 : 0;
 
     private static long CompletenessOf(Snapshot snapshot) =>
@@ -159,7 +157,7 @@ internal static class SnapshotRows
         {
             Number = row.Int64(0),
             Run = row.Text(1),
-            Time = Time(row.Int64(2)),
+            Time = FileTimes.ToTime(row.Int64(2)),
             IsComplete = row.Int64(3) != 0,
             Consistency = row.Int64(3) switch
             {
@@ -178,6 +176,6 @@ internal static class SnapshotRows
             Changed = row.Int64(11),
             Removed = row.Int64(12),
             ResticId = row.IsNull(15) ? null : row.Text(15),
-            Gap = row.IsNull(13) ? null : new SnapshotGap(row.Int64(13), Time(row.Int64(14))),
+            Gap = row.IsNull(13) ? null : new SnapshotGap(row.Int64(13), FileTimes.ToTime(row.Int64(14))),
         };
 }

@@ -389,11 +389,11 @@ internal sealed class RepositoryHistory(
         );
     }
 
-    public bool WasFull(string job) => Exists && Repository.Note(Notes.FullOf(job)) != 0;
+    public bool LackedRoom(string job) => Exists && Repository.Note(Notes.FullOf(job)) != 0;
 
     public void NoteRoom(string job, bool isFull)
     {
-        if (!Exists || isFull == WasFull(job))
+        if (!Exists || isFull == LackedRoom(job))
             return;
         Repository.Note(Notes.FullOf(job), isFull ? 1 : 0);
         if (!isFull)

@@ -96,12 +96,12 @@ internal sealed class VersionsApi(ApiContext parts)
                     Saved = version.Snapshot.Time,
                     Kind = Rows.Word(row.Kind),
                     Bytes = row.Size,
-                    Modified = TimeOf(row.Source.Mtime),
+                    Modified = FileTimes.ToTime(row.Source.Mtime),
                     Kept = await versions.IsKeptAsync(version, cancellation),
                     Current =
                         current is { IsSizeUnknown: false }
                         && current.Size == row.Size
-                        && (TimeOf(current.Mtime) - TimeOf(row.Source.Mtime)).Duration() < SameTime,
+                        && (FileTimes.ToTime(current.Mtime) - FileTimes.ToTime(row.Source.Mtime)).Duration() < SameTime,
                 }
             );
         }
@@ -119,8 +119,6 @@ internal sealed class VersionsApi(ApiContext parts)
         bool IsOther(SavedVersion version) =>
             version.Copy.Source != where.Store && versions.Others.Any(name => name.Store == version.Copy.Source);
     }
-
-    private static DateTimeOffset TimeOf(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
 
     private async Task<(string State, Entry? File)> FindCurrentAsync(
         string source,

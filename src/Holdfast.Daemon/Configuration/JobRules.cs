@@ -22,9 +22,9 @@ public static class JobRules
             Acl = job.Acl,
             MinSize = job.MinSize,
             MaxSize = job.MaxSize,
-            ModifiedAfter = job.MaxAge is { } oldest ? Nanoseconds(now - oldest) : null,
-            ModifiedBefore = job.MinAge is { } youngest ? Nanoseconds(now - youngest) : null,
-            Now = Nanoseconds(now),
+            ModifiedAfter = job.MaxAge is { } oldest ? FileTimes.Of(now - oldest) : null,
+            ModifiedBefore = job.MinAge is { } youngest ? FileTimes.Of(now - youngest) : null,
+            Now = FileTimes.Of(now),
         };
     }
 
@@ -71,6 +71,4 @@ public static class JobRules
         return owner.Problem is null ? owner
             : throw new ConfigException([new ConfigError(config.OriginOf(field) ?? place, field, $"'{spec}'", "an existing user and group, or numeric ids", owner.Problem)]);
     }
-
-    private static long Nanoseconds(DateTimeOffset moment) => (moment - DateTimeOffset.UnixEpoch).Ticks * 100;
 }

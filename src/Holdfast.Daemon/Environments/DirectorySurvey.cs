@@ -57,7 +57,7 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
     /// <summary>Looks at everything in a directory. One like <c>students</c> is no home, but has those of users without one at the top.</summary>
     public async Task<DirectoryContents> MeasureAsync(UserDirectory directory, Func<string, KnownUser?> findUser, RunProgress progress, CancellationToken cancellation)
     {
-        var now = Nanoseconds(time.GetUtcNow());
+        var now = FileTimes.Of(time.GetUtcNow());
         var (bytes, entries, newest, problem) = (0L, -1L, 0L, Inner(directory.Identity));
         await foreach (var entry in store.ListAsync(new ListRequest(Scope.Of([new ScopeItem(directory.Path, true)]), FilterSet.Empty), cancellation))
         {
@@ -76,14 +76,14 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
                 problem = $"{entry.Path} may be the directory of user '{user.Id}' in {user.Source}";
         }
         if (entries < 0) problem ??= "it no longer exists";
-        var idle = await known.AgeAsync(DateTimeOffset.UnixEpoch.AddTicks(newest / 100), time.GetUtcNow(), cancellation);
+        var idle = await known.AgeAsync(FileTimes.ToTime(newest), time.GetUtcNow(), cancellation);
         return new DirectoryContents(bytes, Math.Max(0, entries), idle, problem);
     }
 
     /// <summary>When a file in a directory last changed, and its bytes; null as soon as a recent file is found.</summary>
     public async Task<(DateTimeOffset Modified, long Bytes)?> FindUnusedAsync(TreePath path, CancellationToken cancellation)
     {
-        var (recent, total) = (Nanoseconds(time.GetUtcNow() - DirectorySize.UnusedAfter), default(DirectorySize));
+        var (recent, total) = (FileTimes.Of(time.GetUtcNow() - DirectorySize.UnusedAfter), default(DirectorySize));
         var request = new ListRequest(Scope.Of([new ScopeItem(path, true)]), FilterSet.Empty);
         await foreach (var entry in store.ListAsync(request, cancellation))
         {
@@ -91,7 +91,7 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
             if (!entry.IsDirectory) total = total.Plus(new(1, entry.Size, entry.Ctime > 0 ? entry.Ctime : entry.Mtime));
             if (total.Newest > recent || entry.Unlisted is not null) return null;
         }
-        return total.Files == 0 ? null : (DateTimeOffset.UnixEpoch.AddTicks(total.Newest / 100), total.Bytes);
+        return total.Files == 0 ? null : (FileTimes.ToTime(total.Newest), total.Bytes);
     }
 
     private string? Inner(DirectoryIdentity directory) =>
@@ -99,8 +99,6 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
 
     // Unpacked files keep old dates, but were made when they were unpacked. A date in the future says nothing: then the last change of any kind counts.
     private static long Changed(Entry entry, long now) => Math.Max(entry.Mtime <= now ? entry.Mtime : entry.Ctime == 0 ? now : Math.Min(entry.Ctime, now), Math.Min(entry.Btime, now));
-
-    private static long Nanoseconds(DateTimeOffset moment) => (moment - DateTimeOffset.UnixEpoch).Ticks * 100;
 
     private UserDirectory Of(Entry entry) => new(entry.Path, new DirectoryIdentity(_root.End?.Device ?? 0, entry.Inode));
 

@@ -161,7 +161,7 @@ public sealed class SyncRecords
         var (size, mtime) = (failure?.Operation.Source?.Size ?? newest?.Size ?? 0, failure?.Operation.Source?.Mtime ?? newest?.Source.Mtime);
         var having = current.Where(one => one.Row.Size == size && one.Row.Source.Mtime == mtime).Select(one => one.Store).ToList();
         var isEverywhere = job.To.All(having.Contains);
-        DateTimeOffset? modified = mtime is { } ns and > 0 ? DateTimeOffset.UnixEpoch.AddTicks(ns / 100) : null;
+        DateTimeOffset? modified = mtime is { } ns and > 0 ? FileTimes.ToTime(ns) : null;
         var status = isEverywhere ? "synced" : failure is not null ? "failed" : "pending";
         return new SyncedFile(path.ToString(), size, modified, status, having, isEverywhere ? null : failure?.Message);
     }

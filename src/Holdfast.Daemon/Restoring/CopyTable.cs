@@ -37,7 +37,7 @@ internal sealed class CopyTable(TreePath path)
         {
             var entry = await store.StatAsync(path, cancellation);
             _rows[name] = entry is null ? new CopyRow { Store = name, Path = Text(path), PathB64 = Base64(path), State = "absent" }
-                : new CopyRow { Store = name, Path = Text(path), PathB64 = Base64(path), State = "present", Bytes = entry.IsFile ? entry.Size : null, Modified = Moment(entry.Mtime), Message = Described(entry) };
+                : new CopyRow { Store = name, Path = Text(path), PathB64 = Base64(path), State = "present", Bytes = entry.IsFile ? entry.Size : null, Modified = FileTimes.ToTime(entry.Mtime), Message = Described(entry) };
         }
         catch (StoreException e)
         {
@@ -89,7 +89,7 @@ internal sealed class CopyTable(TreePath path)
                 PathB64 = Base64(name),
                 State = "trash",
                 Bytes = was is { IsFile: true } ? was.Size : null,
-                Modified = was is null ? null : Moment(was.Mtime),
+                Modified = was is null ? null : FileTimes.ToTime(was.Mtime),
                 Until = until,
                 Run = run.Id,
                 Job = run.Job,
@@ -110,7 +110,7 @@ internal sealed class CopyTable(TreePath path)
     {
         await foreach (var (copy, saved, snapshot) in new SavedVersions(state, where).ListAsync(cancellation))
         {
-            var (row, modified) = (saved.Row, Moment(saved.Row.Source.Mtime));
+            var (row, modified) = (saved.Row, FileTimes.ToTime(saved.Row.Source.Mtime));
             var isPresent = saved.Until == 0 && _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
             if (isPresent || !(Series.IsRepository(copy.Pair.DestinationUuid) || await IsElsewhereAsync(state, copy.Pair, row, cancellation))) continue;
             var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
@@ -197,8 +197,6 @@ internal sealed class CopyTable(TreePath path)
 
     private static string Described(Entry entry) =>
         $"{entry.Kind switch { EntryKind.File => "file", EntryKind.Directory => "directory", EntryKind.Symlink => $"link to {TreePath.Show(entry.Target.Span)}", _ => "device, socket or FIFO" }}, owner {entry.Uid}:{entry.Gid}, mode {Convert.ToString(entry.Mode, 8)}";
-
-    private static DateTimeOffset Moment(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
 
     private static string? Base64(TreePath path) => path.Utf8 is null ? Convert.ToBase64String(path.Bytes) : null;
 

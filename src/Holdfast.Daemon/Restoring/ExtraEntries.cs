@@ -33,7 +33,7 @@ internal sealed class ExtraEntries(
             || (snapshot is { IsReconstructed: true } && request.Selections.Count == 0)
             || (snapshot is not null && HasUnknownRules(tree, selections))
         )
-        .Select(snapshot => (snapshot!.Time - DateTimeOffset.UnixEpoch).Ticks * 100)
+        .Select(snapshot => FileTimes.Of(snapshot!.Time))
         .DefaultIfEmpty(long.MinValue)
         .Max();
 
@@ -41,7 +41,7 @@ internal sealed class ExtraEntries(
     private readonly long _olderSocketsStay = tree
         .Parts.Select(part => part.Found?.Snapshot.Time)
         .OfType<DateTimeOffset>()
-        .Select(time => (time - DateTimeOffset.UnixEpoch).Ticks * 100)
+        .Select(time => FileTimes.Of(time))
         .DefaultIfEmpty(long.MaxValue)
         .Max();
 
@@ -254,7 +254,7 @@ internal sealed class ExtraEntries(
         tree.Parts.Any(part =>
             part.Found?.Snapshot is { } snapshot
             && Gaps.GetValueOrDefault(snapshot.Run)?.Unsaved is [_, ..] unsaved
-            && Math.Max(there.Mtime, there.Btime) <= (snapshot.Time - DateTimeOffset.UnixEpoch).Ticks * 100
+            && Math.Max(there.Mtime, there.Btime) <= FileTimes.Of(snapshot.Time)
             && (
                 unsaved.Count >= IncompleteSnapshots.MaxUnsaved
                 || request.Base.Child(there.Path.Bytes).AndAbove().Any(path => unsaved.Contains(path.ToString()))

@@ -220,7 +220,7 @@ internal sealed class FileDownload : IAsyncDisposable
     // The format has no other years.
     private static DateTimeOffset ZipTime(long mtime)
     {
-        var time = DateTimeOffset.UnixEpoch.AddTicks(mtime / 100);
+        var time = FileTimes.ToTime(mtime);
         return time.Year is >= 1980 and < 2107 ? time : new DateTimeOffset(1980, 1, 1, 0, 0, 0, TimeSpan.Zero);
     }
 

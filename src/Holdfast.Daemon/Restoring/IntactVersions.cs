@@ -31,7 +31,7 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
             if (await FindAsync(path, stores, at, cancellation) is not var (store, saved)) lines.Add($"{path}: no intact copy in {places}, and no intact earlier version");
             else
             {
-                var modified = DateTimeOffset.UnixEpoch.AddTicks(saved.Row.Source.Mtime / 100).UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+                var modified = FileTimes.ToTime(saved.Row.Source.Mtime).UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
                 lines.Add($"{path}: no intact copy in {places}. The newest intact earlier version, last modified {modified} UTC, is in {store}; to restore it, run: {command(store, path)} --at {saved.Part.Found!.Snapshot.Run}");
             }
         }

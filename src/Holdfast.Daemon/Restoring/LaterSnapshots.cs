@@ -191,7 +191,7 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
         CancellationToken cancellation
     )
     {
-        var since = (time - DateTimeOffset.UnixEpoch).Ticks * 100;
+        var since = FileTimes.Of(time);
         if (ChangedAt(file) <= since)
             return false;
         var own = nameOf(file.Path) is { } name ? (await tree.FindAsync(name, cancellation))?.Row : null;

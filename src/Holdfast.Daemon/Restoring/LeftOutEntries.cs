@@ -15,7 +15,7 @@ internal sealed class LeftOutEntries
     public static async Task<LeftOutEntries> ReadAsync(SavedTree tree, CancellationToken cancellation)
     {
         var time = tree.Parts.Max(part => part.Found?.Snapshot.Time) ?? DateTimeOffset.UnixEpoch;
-        var entries = new LeftOutEntries { _time = (time - DateTimeOffset.UnixEpoch).Ticks * 100 };
+        var entries = new LeftOutEntries { _time = FileTimes.Of(time) };
         await foreach (var saved in tree.ReadAsync(Scope.All, cancellation))
             entries._inodes.Add(saved.Row.Source.Inode);
         entries._inodes.Sort();

@@ -11,11 +11,11 @@ internal static class Limits
     public static (string Word, string Why)? KeepingOut(JobConfig job, Entry? source, DateTimeOffset now)
     {
         if (source is not { IsFile: true } || !job.CopiesFiles) return null;
-        var age = now - DateTimeOffset.UnixEpoch.AddTicks(source.Mtime / 100);
+        var age = now - FileTimes.ToTime(source.Mtime);
         if (source.Size < job.MinSize) return ("min-size", $"its size of {HumanFormat.Bytes(source.Size)} is less than min-size ({HumanFormat.Bytes(job.MinSize.Value)})");
         if (source.Size > job.MaxSize) return ("max-size", $"its size of {HumanFormat.Bytes(source.Size)} is more than max-size ({HumanFormat.Bytes(job.MaxSize.Value)})");
         // A date in the future does not make a file new: then the last change of its entry counts.
-        var isWritten = age >= TimeSpan.Zero || now - DateTimeOffset.UnixEpoch.AddTicks(source.Ctime / 100) < job.MinAge;
+        var isWritten = age >= TimeSpan.Zero || now - FileTimes.ToTime(source.Ctime) < job.MinAge;
         if (age < job.MinAge && isWritten) return ("min-age", $"it was changed {HumanFormat.Time(age)} ago, and min-age is {HumanFormat.Time(job.MinAge.Value)}");
         if (age > job.MaxAge) return ("max-age", $"it was changed {HumanFormat.Time(age)} ago, and max-age is {HumanFormat.Time(job.MaxAge.Value)}");
         return null;

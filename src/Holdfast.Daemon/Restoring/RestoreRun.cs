@@ -127,7 +127,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             },
             Scope = scope,
             Filters = request.Filters,
-            Pairs = true,
+            DetectsRenames = true,
             MayStream = !request.Force && past is RestoredView,
             HasBaseline = false,
             IsRecordTemporary = request.IsRecordTemporary,
@@ -304,13 +304,13 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
     {
         var (unfinished, since) = (new HashSet<TreePath>(), long.MaxValue);
         foreach (var mark in marks.Where(mark => mark.Started < DateTimeOffset.MaxValue))
-            since = Math.Min(since, (mark.Started - DateTimeOffset.UnixEpoch).Ticks * 100);
+            since = Math.Min(since, FileTimes.Of(mark.Started));
         var runs = (await record.Runs.ListAsync(RunRecord.RestoreKind, RunsRead, cancellation)).Where(run =>
             run.Destination == to.Facts.Name && !run.IsPlanOnly
         );
         foreach (var run in runs.TakeWhile(run => run.State is not (RunState.Succeeded or RunState.Partial)).Reverse())
         {
-            since = Math.Min(since, (run.Started - DateTimeOffset.UnixEpoch).Ticks * 100);
+            since = Math.Min(since, FileTimes.Of(run.Started));
             await foreach (var outcome in record.Runs.OutcomesAsync(run.Id, cancellation))
             {
                 if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.MakeDirectory })

@@ -487,7 +487,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             path,
             version is null
                 ? $"no version of it is kept any more; it existed at {at:yyyy-MM-dd HH:mm:ss zzz}"
-                : $"its version of {at:yyyy-MM-dd HH:mm:ss zzz} is no longer kept; this is the nearest one, last modified {DateTimeOffset.UnixEpoch.AddTicks(version.Mtime / 100).ToOffset(at.Offset):yyyy-MM-dd HH:mm:ss zzz}"
+                : $"its version of {at:yyyy-MM-dd HH:mm:ss zzz} is no longer kept; this is the nearest one, last modified {FileTimes.ToTime(version.Mtime).ToOffset(at.Offset):yyyy-MM-dd HH:mm:ss zzz}"
         );
 
     private static Finding WithoutHeaders(RestoreRequest request) =>

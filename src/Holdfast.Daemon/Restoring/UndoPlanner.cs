@@ -197,7 +197,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         var outcome = (await state.Runs.HistoryAsync(path, HistoryDepth, cancellation))
             .Where(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == path && one.Outcome.TrashPath is not null).Select(one => one.Outcome).FirstOrDefault();
         if (outcome is not null) return force || now is null || now.IsStill(outcome.Written) || now.IsStill(outcome.Found());
-        return StaleLogs.DatabaseOf(path) is null && now is not null && FileTimes.LastChange(now) < (run.Started - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        return StaleLogs.DatabaseOf(path) is null && now is not null && FileTimes.LastChange(now) < FileTimes.Of(run.Started);
     }
 
     // What the trash no longer keeps is told when it is to be brought back.

@@ -171,8 +171,8 @@ public interface IRepository
     Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellation);
 
     /// <summary>Whether a run of a job had no room for all files, and none has saved everything since.</summary>
-    bool WasFull(string job);
+    bool LackedRoom(string job);
 
-    /// <summary>Records <see cref="WasFull"/>.</summary>
+    /// <summary>Records <see cref="LackedRoom"/>.</summary>
     void NoteRoom(string job, bool isFull);
 }

@@ -39,8 +39,12 @@ public static class FileTimes
 
     /// <summary>Whether an entry was changed after one moment and until another.</summary>
     public static bool HasChanged(Entry? entry, DateTimeOffset after, DateTimeOffset until) =>
-        entry is { IsGenerated: false } && LastChange(entry) > Nanoseconds(after)
-        && LastChange(entry) < Nanoseconds(until) + Skew;
+        entry is { IsGenerated: false } && LastChange(entry) > Of(after)
+        && LastChange(entry) < Of(until) + Skew;
 
-    private static long Nanoseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * 100;
+    /// <summary>A moment as entries have it: in nanoseconds since 1970-01-01 UTC.</summary>
+    public static long Of(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+
+    /// <summary>The inverse of <see cref="Of"/>.</summary>
+    public static DateTimeOffset ToTime(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
 }

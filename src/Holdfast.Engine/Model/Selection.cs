@@ -14,7 +14,7 @@ public sealed record Selection(FilterSet Filters, FileBounds Limits)
     /// <summary>Whether a run at some time would have saved an entry with some path.</summary>
     public bool Includes(TreePath path, Entry entry, DateTimeOffset at)
     {
-        var age = at - DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100);
+        var age = at - FileTimes.ToTime(entry.Mtime);
         var isLimited =
             entry.Size > Limits.MaxSize
             || entry.Size < Limits.MinSize

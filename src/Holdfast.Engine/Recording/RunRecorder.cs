@@ -117,7 +117,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <param name="cancellation">Gives up before anything is recorded.</param>
     public async ValueTask RecordAsync(IReadOnlyList<Outcome> outcomes, long recordedThrough, long batch, IEnumerable<Outcome> announced, CancellationToken cancellation)
     {
-        var now = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+        var now = FileTimes.Of(time.GetUtcNow());
         var changes = new List<BaselineChange>(outcomes.Count);
         if (keepsVersions && outcomes.Any(EndsDamagedCopy))
             outcomes = await outcomes.ToAsyncEnumerable().Select(WithLostVersionAsync).ToListAsync(cancellation);

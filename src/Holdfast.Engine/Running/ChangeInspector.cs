@@ -48,7 +48,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         {
             var (seen, bytes) = request.IsReadOnly ? (change, 0) : await ReadAsync(change, cancellation);
             seen = WithDamage(MayBeRetimed(seen) ? await AsRetimedAsync(seen, cancellation) : seen);
-            if ((request.MayEmptyRecent || request.WasFull) && seen is { Source.IsFile: true, SourceState: SideState.Added or SideState.Content })
+            if ((request.MayEmptyRecent || request.LackedRoom) && seen is { Source.IsFile: true, SourceState: SideState.Added or SideState.Content })
                 seen = seen with { Source = await MeasureAsync(seen.Source, cancellation) };
             return new Inspection(await WithAclAsync(await WithXattrsAsync(seen, cancellation), cancellation), null, bytes);
         }

@@ -322,7 +322,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
                 or
                 (OutcomeKind.Failed, OperationKind.Move);
 
-    private long Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+    private long Now => FileTimes.Of(time.GetUtcNow());
 
     /// <summary>Finds the announced files and directories that are complete in the destination. Their content is read again, because later runs rely on the record.</summary>
     private async ValueTask<Dictionary<TreePath, BaselineEntry>> PlacedAsync(

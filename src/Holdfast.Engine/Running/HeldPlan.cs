@@ -114,7 +114,7 @@ internal sealed class HeldPlan
         var approved = recent is { Bytes: 0, Files: 0 } ? room : Reclaimable.After(left, room.Plus(removed));
         _room = new RoomShare(demand, room, approved, recent.Bytes);
         await CountAsync(cancellation);
-        if (Shortage is not null && _request is { KeepsVersions: true, EmptiesSource: false }
+        if (Shortage is not null && _request.IsBackup
             && await _state.Baselines.FindPairAsync(_request.BaselineJob, _request.Destination.Facts.Uuid, cancellation) is { } pair
             && await _state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
         {

@@ -47,7 +47,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             if (late.Count == 0) return [];
             // What was renamed is saved already. A copy would keep the next run from repeating the rename.
             var names = Scope.Of(items.Concat(request.Scope.Items ?? []).Select(item => item with { Deep = false }));
-            var saved = await state.Baselines.ReadAsync(pair, names, cancellation).Where(row => request.Pairs && row is { GoneAt: 0, Btime: not 0 })
+            var saved = await state.Baselines.ReadAsync(pair, names, cancellation).Where(row => request.DetectsRenames && row is { GoneAt: 0, Btime: not 0 })
                 .ToLookupAsync(row => (row.Source.Inode, row.Btime), row => row.Path, null, cancellation);
             return await PlanAsync(changes with { Scope = Scope.Of(late).WithParents() },
                 entry => IsSmall(entry) && isPlanned?.Invoke(entry) != true && (entry.IsDirectory || !BusyGitDirectories.NamesObjects(entry.Path))
@@ -60,7 +60,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     /// <summary>Returns the operations that copy the objects and packed references which some git repositories have got since the scan.</summary>
     public async ValueTask<IReadOnlyList<Operation>> FindGitObjectsAsync(BusyGitDirectories git, CancellationToken cancellation)
     {
-        if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
+        if (pair is null || request is not { IsBackup: true, Claim: null, Source: { } source }) return [];
         var (found, (directories, packed)) = (new List<ScopeItem>(), git.Take());
         try
         {
@@ -88,7 +88,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     /// <param name="cancellation">Gives up.</param>
     public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, IEnumerable<Entry> unseen, Predicate<Entry> isSaved, CancellationToken cancellation)
     {
-        if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
+        if (pair is null || request is not { IsBackup: true, Claim: null, Source: { } source }) return [];
         var began = request.Run.Started.ToUnixTimeSeconds() * 1_000_000_000;
         Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!), .. unseen.Where(file => file.IsFile && Maildir.IsMail(file.Path))];
         files = Array.FindAll(files, file => !isSaved(file));

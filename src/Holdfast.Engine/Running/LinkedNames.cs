@@ -25,7 +25,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
     /// </summary>
     public async ValueTask<Scope> WidenAsync(SyncPair? pair, CancellationToken cancellation)
     {
-        if (pair is not { Entries: > 0 } || !request.Pairs || request.Scope.Items is not { } items) return request.Scope;
+        if (pair is not { Entries: > 0 } || !request.DetectsRenames || request.Scope.Items is not { } items) return request.Scope;
         if (request.Source is not { Facts.Fidelity.HardLinks: true } source) return request.Scope;
         var files = await FindLinkedAsync(source, items, cancellation);
         // A name that is gone, or is another file now, may have been written to before.

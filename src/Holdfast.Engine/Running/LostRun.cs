@@ -258,7 +258,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             foreach (var ((row, found), place) in chunk.Zip(places).Where(one => one.Second is not null))
                 outcomes.Add(Done(row, found, "found in the trash") with { TrashPath = place });
         }
-        if (trash is not null && request is { KeepsVersions: true, EmptiesSource: false } && last.IsSaving)
+        if (trash is not null && request.IsBackup && last.IsSaving)
             await PutBackAsync(trash, outcomes, unknown, cancellation);
         var copies = new MovedCopies(request.Destination, missing.Count > 0 ? unknown.Where(one => one.IsFile) : []);
         foreach (var row in missing.Where(row => row.Kind == EntryKind.File))
@@ -339,7 +339,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
     )
     {
         if (
-            request is not { KeepsVersions: true, EmptiesSource: false }
+            request is not { IsBackup: true }
             || !last.IsSaving
             || (await state.Versions.CopiesToAsync(pair.DestinationUuid, cancellation)).Any(copy =>
                 copy.Pair.Id != pair.Id

@@ -60,7 +60,7 @@ internal sealed class MovingEntries
     public async Task FindAsync(RunRequest request, RunPlan plan, CancellationToken cancellation)
     {
         if (
-            request is { KeepsVersions: true, EmptiesSource: false, Claim: null, Scope.IsAll: false, Missed: not null }
+            request is { IsBackup: true, Claim: null, Scope.IsAll: false, Missed: not null }
             && await GoneAsync(plan, cancellation).AnyAsync(cancellation)
             && await ListPendingAsync(request, cancellation) is { Count: > 0 } found
         )

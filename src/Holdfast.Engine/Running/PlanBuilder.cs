@@ -70,7 +70,7 @@ internal sealed class PlanBuilder : IPlanSink
         _keepsHardLinks = request.KeepsHardLinks;
         _top = request.IsReadOnly ? null : TopRecorder.For(state, pair, request.Source, request.Selection, isFull: false, request.Settings, request.Run.Started);
         _linkedNames = new LinkedNames(state, request);
-        if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
+        if (request is { DetectsRenames: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)
             _mounts = new MountRecorder(state.Baselines, pair, mounts);
         foreach (var finding in missing.Select(mount => mount.ToFinding(request.Run.Id)))
@@ -145,7 +145,7 @@ internal sealed class PlanBuilder : IPlanSink
         {
             var step = differ.Next(scan.Baseline, WithSteadyTime(scan.Source, scan.Baseline), scan.Destination);
             if (step.TakesSource) await SawSourceAsync(scan.Source!, cancellation);
-            if (step.TakesSource && scan.Source!.IsDirectory && _request is { Pairs: true, HasBaseline: true }
+            if (step.TakesSource && scan.Source!.IsDirectory && _request is { DetectsRenames: true, HasBaseline: true }
                 && (await RunningServers.FindAsync(_request, scan.Source, cancellation) ?? (_request.MissesTrusted ? ContainerLayers.FindUnsaved(scan.Source) : null)) is { } unsaved) Report(unsaved);
             if (step.TakesDestination) SawDestination(scan.Destination!);
             var isMalformed = step is { TakesBaseline: true, TakesSource: true, Change: null or { SourceState: not SideState.Content } } && scan.Baseline!.IsMalformed;
@@ -221,7 +221,7 @@ internal sealed class PlanBuilder : IPlanSink
     // A run of some paths, or of a part of the job, sees too little to tell; what the last full run found stays true until there are files.
     private async ValueTask<bool> IsSourceEmptyAsync(CancellationToken cancellation)
     {
-        if (_request is not { Pairs: true, HasBaseline: true, Source: not null, EmptiesSource: false, Claim: null, Guards.AllowsEmptySource: false } || Counts.SourceFiles > 0 || _isSourceUnknown || _missingMounts.Count > 0) return false;
+        if (_request is not { DetectsRenames: true, HasBaseline: true, Source: not null, EmptiesSource: false, Claim: null, Guards.AllowsEmptySource: false } || Counts.SourceFiles > 0 || _isSourceUnknown || _missingMounts.Count > 0) return false;
         return _request.Scope.IsAll || await EmptySource.IsKnownAsync(_state, _request, cancellation);
     }
 

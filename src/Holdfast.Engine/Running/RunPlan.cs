@@ -66,7 +66,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository)
             _predecessor = await repository.FindPredecessorAsync(state, request.Run.Job, cancellation);
         Streams = request is { IsReadOnly: true, PlanOnly: false }
-            || request is { MayStream: true, PlanOnly: false, WasFull: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
+            || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
                 && !(MayMeetOthers && (request.Destination.Facts.HasOnlyFiles || request.Question is not null)) && await FitsAsync(cancellation));
     }
 
@@ -74,7 +74,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     public async Task BuildAsync(CancellationToken cancellation)
     {
         await foreach (var chunk in ChunksAsync(cancellation)) await _stored.AddAsync(chunk, cancellation);
-        if (!request.Pairs) return;
+        if (!request.DetectsRenames) return;
         // Links first: of several new names of one file a single creation is left, which can then be a rename.
         await _stored.LinkAsync(cancellation);
         await _stored.RenameAsync(_inspector, pair?.SourceFileSystem == request.Source?.Facts.FileSystemId, cancellation);
@@ -163,7 +163,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var packed = request.Source is { } source ? await _stored.Packed.CountAsync(source, cancellation) : default;
         var removedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Questions.Together, cancellation) : 0;
         // Deleted files that a backup keeps make a mass change no smaller.
-        var kept = request is { KeepsVersions: true, EmptiesSource: false } && pair is not null && pending.Replaces + _streamed.ToTally().Replaces + vanished.Files > 0
+        var kept = request.IsBackup && pair is not null && pending.Replaces + _streamed.ToTally().Replaces + vanished.Files > 0
             ? Math.Max(await state.Baselines.CountGoneAsync(pair, cancellation) - removedBefore, 0) : 0;
         var facts = new PlanFacts
         {
@@ -203,7 +203,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     { Store = request.Destination.Facts.Name };
 
     private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>
-        request is { KeepsVersions: true, EmptiesSource: false, IsReadOnly: false } && pair is not null
+        request is { IsBackup: true, IsReadOnly: false } && pair is not null
         && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
 
     // What was added since a question was asked makes the deletions that it is about no smaller.
@@ -219,7 +219,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     private async ValueTask<bool> IsEmptiedAsync(CancellationToken cancellation)
     {
         if (request is { Scope.IsAll: true, Claim: null }) return false;
-        if (request is not { Pairs: true, MayBeEmpty: false, Source: { } source } || pair is not { Entries: > 0 } known) return false;
+        if (request is not { DetectsRenames: true, MayBeEmpty: false, Source: { } source } || pair is not { Entries: > 0 } known) return false;
         var filters = new FilterSet(request.Filters.Rules.Where(rule => !rule.IsOfPart));
         await foreach (var entry in source.ListAsync(new ListRequest(Scope.All, filters), cancellation))
         {
@@ -228,7 +228,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         return await state.Baselines.ReadAsync(known, Scope.All, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
 
-    private bool MayMeetOthers => request is { KeepsVersions: true, EmptiesSource: false, IsReadOnly: false } && pair is null or { Entries: 0 };
+    private bool MayMeetOthers => request is { IsBackup: true, IsReadOnly: false } && pair is null or { Entries: 0 };
 
     // An earlier copy is older than its original, or has its size.
     private static bool ReplacesNewer(Operation operation) =>

@@ -68,10 +68,10 @@ public sealed record RunRequest
     public bool IsAssumedFull { get; init; }
 
     /// <summary>Whether the destination is a repository that reports its room, and had too little of it last time.</summary>
-    public bool WasFull { get; init; }
+    public bool LackedRoom { get; init; }
 
     /// <summary>Whether the room is divided before anything is written, although no guard has found it lacking.</summary>
-    internal bool IsShortOfRoom => IsAssumedFull || WasFull;
+    internal bool IsShortOfRoom => IsAssumedFull || LackedRoom;
 
     /// <summary>A directory that <see cref="Filters"/> exclude without a rule of the user; null for none.</summary>
     public ReservedDirectory? Reserved { get; init; }
@@ -136,11 +136,14 @@ public sealed record RunRequest
     /// <summary>Whether it is a backup of a local source whose <c>trusted.</c> attributes this process cannot see.</summary>
     public bool MissesTrusted { get; init; }
 
+    /// <summary>Whether it keeps a history of its source. An archive keeps versions too, but empties its source.</summary>
+    internal bool IsBackup => KeepsVersions && !EmptiesSource;
+
     /// <summary>Whether renames and hard links are detected.</summary>
-    public bool Pairs { get; init; }
+    public bool DetectsRenames { get; init; }
 
     /// <summary>Whether the names of one file become names of one file in the destination too; otherwise each becomes a file of its own.</summary>
-    public bool KeepsHardLinks => Pairs && CommonFidelity.HardLinks && Destination.GetCapability<ILinkingStore>() is not null;
+    public bool KeepsHardLinks => DetectsRenames && CommonFidelity.HardLinks && Destination.GetCapability<ILinkingStore>() is not null;
 
     /// <summary>Whether a plan that can only add files, or only set permissions, may be applied while it is made.</summary>
     public bool MayStream { get; init; }

@@ -77,9 +77,9 @@ internal sealed class SyncSteps(
             await TrustRowsAsync(repository, pair, cancellation);
         request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };
         var scope = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
-        if (request is { KeepsVersions: true, EmptiesSource: false, Claim: null })
+        if (request is { IsBackup: true, Claim: null })
             scope = BusyGitDirectories.WithReferences(scope);
-        if (request.Pairs)
+        if (request.DetectsRenames)
             scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
         request = request with { Scope = scope };
 
@@ -218,9 +218,7 @@ internal sealed class SyncSteps(
             _moving = new MovingEntries();
         // Deletions wait for the copies, which show whether a renamed file has moved again.
         var mayMove =
-            held is null
-            && tally is { Gone: > 0, Creates: > 0 }
-            && request is { KeepsVersions: true, EmptiesSource: false, Claim: null };
+            held is null && tally is { Gone: > 0, Creates: > 0 } && request is { IsBackup: true, Claim: null };
         pending = pending.Where(operation =>
             _moving.Take(operation) && !(mayMove && operation.Kind == OperationKind.Vacate)
         );
@@ -396,7 +394,7 @@ internal sealed class SyncSteps(
         var second = new RunPlan(state, request, pair, time);
         await second.BuildAsync(cancellation);
         // What the first scan has found, under whichever name, was there during this run, and may have moved again.
-        if (request is { KeepsVersions: true, EmptiesSource: false, Scope.IsAll: true })
+        if (request is { IsBackup: true, Scope.IsAll: true })
         {
             var first = plan.MaybeMoved.Where(entry => !found.Contains(IdentityOf(entry))).Select(entry => entry.Path);
             foreach (var file in second.MaybeMoved.Where(entry => entry.IsFile).ExceptBy(first, entry => entry.Path))
@@ -473,9 +471,7 @@ internal sealed class SyncSteps(
             && plan is null or { SawAll: true }
             && !await LeavesOutdatedAsync(findings, cancellation);
         var savedAll = triedAll && run.State == RunState.Succeeded;
-        var hasFailed =
-            request is { KeepsVersions: true, EmptiesSource: false }
-            && run is { State: RunState.Partial, Tally.Failed: > 0 };
+        var hasFailed = request.IsBackup && run is { State: RunState.Partial, Tally.Failed: > 0 };
         // A full scan that met no later change has the source as it was when the run began.
         var consistency =
             !isFull ? await UnreportedChanges.JudgeAsync(state, request, pair!, cancellation)
@@ -604,7 +600,7 @@ internal sealed class SyncSteps(
             .Missing([.. plan?.MissedNames ?? [], .. Recorder.Missed], unlisted);
         run = run.WithNote(run.Reclaimed);
         // A mirror gives way to others' files, and waits for a missing mount. A backup that does so has failed.
-        var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
+        var isBackup = request.IsBackup;
         var unsaved = (plan?.Findings ?? [])
             .Concat(Recorder.Findings)
             .FirstOrDefault(one =>
@@ -732,7 +728,7 @@ internal sealed class SyncSteps(
             IsPinned = isPinned,
             KeepsVersions = request.KeepsVersions,
             KeepsLastIntact =
-                request is { KeepsVersions: true, EmptiesSource: false, Destination.Facts.IsRepository: false }
+                request is { IsBackup: true, Destination.Facts.IsRepository: false }
                 && request.Destination.GetCapability<IVersionStore>() is not null,
             HiddenAcls =
                 request.Applied is not null

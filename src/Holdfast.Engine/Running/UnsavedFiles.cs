@@ -25,7 +25,8 @@ internal sealed class UnsavedFiles(RunRequest request, IReadOnlyList<MissingMoun
     private readonly Dictionary<TreePath, (long Files, string Cause, string Advice)> _below = [];
     private TreePath? _skippedMount;
 
-    private bool Applies => request is { Pairs: true, IsReadOnly: false, EmptiesSource: false, Source: not null };
+    private bool Applies =>
+        request is { DetectsRenames: true, IsReadOnly: false, EmptiesSource: false, Source: not null };
 
     /// <summary>Takes the next change in canonical order.</summary>
     public void Take(Change change)

@@ -44,7 +44,7 @@ internal sealed class World(string source, string destination, string state)
             Before = before,
             Planner = new MirrorPlanner(rules, Fidelity.Common(from.Facts.Fidelity, to.Facts.Fidelity)),
             Guards = new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
-            Pairs = true,
+            DetectsRenames = true,
             MayStream = true,
         }, cancellation);
     }

@@ -22,8 +22,14 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void The_choice_of_jobs_has_a_row_for_each_kind() =>
-        Assert.Equal(Enum.GetValues<JobKind>().Length, KindRow().Count(SourceModel.Read("docs/start/which-job.md")));
+    public void The_choice_of_jobs_has_a_row_for_each_kind()
+    {
+        var rows = KindRow().Count(SourceModel.Read("docs/start/which-job.md"));
+        Assert.True(
+            rows == Enum.GetValues<JobKind>().Length,
+            $"docs/start/which-job.md has {rows} kinds; each needs a row that ends with: | [`KIND`](PAGE) |"
+        );
+    }
 
     [Fact]
     public void Pages_that_the_program_names_exist()

@@ -54,7 +54,7 @@ internal sealed class DaemonFixture : IAsyncDisposable
             Before = await StoresBefore.ReadAsync(State.Stores, None),
             Planner = new MirrorPlanner(rules ?? new MirrorRules { Extraneous = ExtraneousRule.Delete }, common),
             Guards = new GuardRules { MaxDelete = new MassLimit(100, 1000), MaxOverwrite = new MassLimit(100, 1000) },
-            Pairs = true,
+            DetectsRenames = true,
         }, None);
     }
 

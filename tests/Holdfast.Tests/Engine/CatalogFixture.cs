@@ -52,7 +52,7 @@ internal sealed class CatalogFixture : IAsyncDisposable
         Before = StoresBefore.ReadAsync(State.Stores, default).AsTask().GetAwaiter().GetResult(),
         Planner = new MirrorPlanner(Rules, Fidelity.Full),
         Guards = guards ?? new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
-        Pairs = true,
+        DetectsRenames = true,
         MayStream = true,
         HasCatalog = true,
         KeepsVersions = true,

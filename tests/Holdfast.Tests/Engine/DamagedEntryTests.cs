@@ -184,7 +184,7 @@ public sealed class DamagedEntryTests : IAsyncDisposable
         {
             Run = request.Run with { Job = "permissions", Kind = "permissions", Source = null },
             Source = null,
-            Pairs = false,
+            DetectsRenames = false,
             MayStream = false,
             Planner = new ThenPlanner(planner, () =>
             {

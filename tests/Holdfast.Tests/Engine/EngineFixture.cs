@@ -58,7 +58,7 @@ internal sealed class EngineFixture : IAsyncDisposable
         Before = StoresBefore.ReadAsync(State.Stores, default).AsTask().GetAwaiter().GetResult(),
         Planner = new MirrorPlanner(rules ?? new MirrorRules(), Fidelity.Full),
         Guards = guards ?? new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
-        Pairs = true,
+        DetectsRenames = true,
         MayStream = rules is not { Conflict: ConflictRule.Overwrite },
     };
 

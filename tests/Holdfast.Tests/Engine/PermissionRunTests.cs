@@ -60,7 +60,7 @@ public sealed class PermissionRunTests
             Run = request.Run with { Job = "permissions", Kind = "permissions", Source = null },
             Source = null,
             Planner = new PermissionPlanner(Rules, lab.Destination.Facts.Fidelity),
-            Pairs = false,
+            DetectsRenames = false,
             MayStream = true,
         };
     }

@@ -197,7 +197,7 @@ public sealed class ReplacedFileTests : IAsyncDisposable
             Run = new RunRecord { Id = "permissions-1", Job = "permissions", Kind = "permissions", Destination = "source", Started = _lab.Time.GetUtcNow() },
             Source = null,
             Destination = _lab.Source,
-            Pairs = false,
+            DetectsRenames = false,
             Planner = new PermissionPlanner(new PermissionRules { FileMode = ModeRule.Parse("660") }, Fidelity.Full),
             Overlapping = [new OverlappingRecords(pair!, true, TreePath.Root, TreePath.Root)],
         };

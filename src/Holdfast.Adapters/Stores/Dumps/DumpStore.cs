@@ -16,7 +16,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
 {
     private const string Incomplete = "incomplete-dump";
     private const string Advice = "the last good dump is kept; correct the cause, and run the job again";
-    private readonly long _opened = (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+    private readonly long _opened = FileTimes.Of(options.Time.GetUtcNow());
     private List<Entry>? _listed;
 
     public DumpSource Source => source;

@@ -87,7 +87,7 @@ internal static class DriveProperties
 
     /// <summary>A time in the format of the server.</summary>
     public static string Stamp(long nanoseconds) =>
-        DateTimeOffset.UnixEpoch.AddTicks(Whole(nanoseconds) / 100).UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+        FileTimes.ToTime(Whole(nanoseconds)).UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
 
     private static long? Noted(IReadOnlyDictionary<string, string> properties) =>
         properties.TryGetValue(Mtime, out var text) && long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var noted) ? noted : null;

@@ -32,5 +32,5 @@ internal static class OpenWriters
     }
 
     /// <summary>Nanoseconds since the last change.</summary>
-    public static long Age(LocalTree tree, Entry entry) => ((tree.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick) - entry.Ctime;
+    public static long Age(LocalTree tree, Entry entry) => (FileTimes.Of(tree.Time.GetUtcNow())) - entry.Ctime;
 }

@@ -191,7 +191,7 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
         SystemCallException.Check(root.Calls.UTimeNsAt(directory.Number, [], TimeSpec.Omit, TimeSpec.Now, At.EmptyPath), "utimensat", Shown);
         SystemCallException.Check(root.Calls.StatX(directory.Number, [], At.EmptyPath, EntryStat.Mask, out var stat), "statx", Shown);
         // Without status times, nothing is compared with this one.
-        return stat.Changed.Total != 0 ? stat.Changed.Total : (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+        return stat.Changed.Total != 0 ? stat.Changed.Total : FileTimes.Of(options.Time.GetUtcNow());
     }
 
     /// <summary>Deletes the directory if it contains only unused directories of this instance. It is created again when needed.</summary>

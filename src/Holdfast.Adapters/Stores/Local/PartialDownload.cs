@@ -48,12 +48,7 @@ internal sealed class PartialDownload(LocalTree tree, byte[] temporary, string p
     /// <summary>Deletes the files that were not continued for long, or all.</summary>
     public static void Clean(LocalTree tree, bool all = false) => ForEach(tree, (folder, name, stat) =>
         {
-            if (
-                all
-                || tree.Time.GetUtcNow()
-                    - DateTimeOffset.UnixEpoch.AddTicks(stat.Changed.Total / TimeSpan.NanosecondsPerTick)
-                    > MaxAge
-            )
+            if (all || tree.Time.GetUtcNow() - FileTimes.ToTime(stat.Changed.Total) > MaxAge)
                 _ = tree.Calls.UnlinkAt(folder, name, 0);
         });
 

@@ -99,7 +99,7 @@ internal sealed class SpareFiles(LocalTree tree)
         return files;
     }
 
-    private bool IsOld(StatX stat) => (tree.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick - stat.Changed.Total > MaxAge.Ticks * TimeSpan.NanosecondsPerTick;
+    private bool IsOld(StatX stat) => FileTimes.Of(tree.Time.GetUtcNow()) - stat.Changed.Total > MaxAge.Ticks * TimeSpan.NanosecondsPerTick;
 
     private int Open(Descriptor directory, ReadOnlySpan<byte> name) => tree.Calls.OpenAt2(directory.Number, name, new OpenHow
     {

@@ -60,7 +60,7 @@ internal sealed class RcloneLock(RcloneService service, RcloneOwnFiles files, Rc
     private async ValueTask<bool> IsAliveAsync(RcloneItem other, CancellationToken cancellation)
     {
         if (await files.ReadAsync(RclonePaths.Below(RclonePaths.Locks, other.Name), cancellation) is not { } text) return false;
-        var there = LeaseText.Read(text) ?? new LeaseText("", DateTimeOffset.UnixEpoch.AddTicks(other.Modified / 100) + options.Lease);
+        var there = LeaseText.Read(text) ?? new LeaseText("", FileTimes.ToTime(other.Modified) + options.Lease);
         return !there.IsFree(options.Holder, options.Time.GetUtcNow());
     }
 

@@ -50,7 +50,7 @@ internal static class ObjectMetadata
     public static Dictionary<string, string> ForCopy(ObjectHead head)
     {
         var words = new Dictionary<string, string>(head.Metadata, StringComparer.Ordinal);
-        words.TryAdd("mtime", Time((head.Modified - DateTimeOffset.UnixEpoch).Ticks * 100));
+        words.TryAdd("mtime", Time(FileTimes.Of(head.Modified)));
         return words;
     }
 
@@ -70,7 +70,7 @@ internal static class ObjectMetadata
             Path = path,
             Kind = kind,
             Size = kind == EntryKind.File ? size : 0,
-            Mtime = words.TryGetValue("mtime", out var time) && Time(time) is { } mtime ? mtime : (modified - DateTimeOffset.UnixEpoch).Ticks * 100,
+            Mtime = words.TryGetValue("mtime", out var time) && Time(time) is { } mtime ? mtime : FileTimes.Of(modified),
             Mode = mode == 0 ? (isDirectory ? Modes.O755 : Modes.O644) : RecordedMetadata.KeptMode(kind, mode & Modes.O7777),
             Uid = Number(words, "uid"),
             Gid = Number(words, "gid"),

@@ -52,7 +52,7 @@ internal static class Rows
             PathB64 = Base64(entry.Path),
             Kind = Word(entry.Kind),
             Bytes = entry.Kind == EntryKind.File ? entry.Size : entry.TotalSize,
-            Modified = entry.Mtime > 0 ? DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100) : null,
+            Modified = entry.Mtime > 0 ? FileTimes.ToTime(entry.Mtime) : null,
             Versions = entry.IsDirectory ? null : entry.Versions,
             Deleted = entry.DeletedAt > 0 ? DateTimeOffset.FromUnixTimeSeconds(entry.DeletedAt) : null,
             Copy = copy.Destination,

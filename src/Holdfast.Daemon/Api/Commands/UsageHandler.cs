@@ -138,7 +138,7 @@ internal static class UsageHandler
 
         UsageEntry Entry(TreePath path, DirectorySize size, bool isDirectory)
         {
-            DateTimeOffset? modified = size.Newest > 0 ? DateTimeOffset.UnixEpoch.AddTicks(size.Newest / 100) : null;
+            DateTimeOffset? modified = size.Newest > 0 ? FileTimes.ToTime(size.Newest) : null;
             var shown = store == where.Store ? path : SourceList.Within(path);
             return new UsageEntry
             {

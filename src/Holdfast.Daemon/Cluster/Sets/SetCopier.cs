@@ -115,7 +115,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
                 Scope = Scope.Of([new ScopeItem(SetDirectory.Incoming, true)]).WithParents(),
                 Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, MinFreePercent = place.MinFree },
                 Acl = AclRule.Overwrite,
-                Pairs = true,
+                DetectsRenames = true,
             }, cancellation);
             if (run.State == RunState.Cancelled) throw new OperationCanceledException(cancellation);
             // Space is missing here. Everything else may go better with another node.

@@ -98,7 +98,7 @@ internal static class SetDirectory
         if (before is { Kind: not EntryKind.Symlink }) throw new StoreException(store.Facts.Name, Current, StoreFault.Refused, "is not a link to a set; rename it, and the set appears there");
         var target = Encoding.UTF8.GetBytes(PathOf(name).ToString());
         if (before is not null && before.Target.Span.SequenceEqual(target)) return;
-        var time = (now - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        var time = FileTimes.Of(now);
         await store.WriteAsync(new WriteRequest { Wanted = new Entry { Path = Current, Kind = EntryKind.Symlink, Mode = Modes.O777, Mtime = time, Target = target }, Replaces = before }, cancellation);
     }
 

@@ -16,7 +16,7 @@ internal sealed record SetListing(FileSet Set, long Mtime, long Written)
     /// <summary>How old a file is. With a time in the future it would be fresh for ever, so its status time counts then.</summary>
     public static TimeSpan AgeOf(long mtime, long ctime, DateTimeOffset now)
     {
-        var limit = (now - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        var limit = FileTimes.Of(now);
         var written = mtime <= limit ? mtime : Math.Min(ctime, limit);
         return TimeSpan.FromTicks((limit / TimeSpan.NanosecondsPerTick) - (written / TimeSpan.NanosecondsPerTick));
     }

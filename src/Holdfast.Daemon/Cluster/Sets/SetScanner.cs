@@ -169,7 +169,7 @@ internal sealed class SetScanner(ShareWatch share, SetDelivery delivery, Doubtfu
     private static (long, long, long) OrderOf(Entry file, DateTimeOffset listed)
     {
         var written = file.Ctime > 0 ? Math.Min(file.Mtime, file.Ctime) : file.Mtime;
-        var limit = (listed - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        var limit = FileTimes.Of(listed);
         return (Math.Min(written, limit), written, -file.Size);
     }
 

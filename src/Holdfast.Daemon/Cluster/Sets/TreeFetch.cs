@@ -52,7 +52,7 @@ internal sealed class TreeFetch(HoldfastConfig config, StoreOpener stores, Func<
                 },
                 Source = source,
                 Destination = store,
-                Pairs = true,
+                DetectsRenames = true,
                 Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
                 Planner = new MirrorPlanner(
                     new MirrorRules { IsCopy = true, Conflict = ConflictRule.Keep },

@@ -16,7 +16,7 @@ internal static class ConflictName
         var dot = entry.IsDirectory ? -1 : name.LastIndexOf((byte)'.');
         // A name that begins with its only dot has no extension.
         var (stem, extension) = dot > 0 ? (name[..dot].ToArray(), name[dot..].ToArray()) : (name.ToArray(), []);
-        var mark = Encoding.ASCII.GetBytes($".conflict-{DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100).ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}");
+        var mark = Encoding.ASCII.GetBytes($".conflict-{FileTimes.ToTime(entry.Mtime).ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}");
         if (stem.Length + mark.Length + extension.Length > Longest) (stem, extension) = (Cut(name, Longest - mark.Length).ToArray(), []);
         return entry.Path.Parent.Child([.. stem, .. mark, .. extension]);
     }

@@ -126,8 +126,7 @@ internal sealed record CopySearch(long After, DateTimeOffset Ends, IReadOnlyList
     public static readonly TimeSpan Margin = TimeSpan.FromHours(1);
 
     /// <summary>A modification time that files do not have if they changed after a moment.</summary>
-    public static long Before(DateTimeOffset moment) =>
-        (moment - Margin - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+    public static long Before(DateTimeOffset moment) => FileTimes.Of(moment - Margin);
 
     /// <summary>Whether a copy may have got a state after such a time. A file of any age can be brought to a node.</summary>
     public static bool MayBeAfter(Entry state, long time) =>

@@ -106,7 +106,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 Writers = config.Jobs.Any(own => own.Name == job.Name)
                     ? [.. config.Jobs.Where(other => other.To.Contains(run.Destination)).Select(other => other.Name)]
                     : null,
-                Pairs = true,
+                DetectsRenames = true,
                 HasCatalog = true,
                 // The format of a repository has no place for them.
                 Settings = destination.GetCapability<IRepository>() is null ? CarriedSettings.Of(config, job, run.Started) : null,

@@ -85,10 +85,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             MountsAreGone = order.MountsAreGone,
             MayEmptyRecent = order.MakesRoom,
             IsAssumedFull = order.FullStores.Contains(order.Destination),
-            WasFull =
+            LackedRoom =
                 !job.IsReadOnly
                 && stores.Destination.GetCapability<IRepository>() is { } repository
-                && repository.WasFull(job.Name)
+                && repository.LackedRoom(job.Name)
                 && await repository.FindRoomAsync(cancellation) is not null,
             // A repository shows nothing of a run before its end.
             FindChanges =

@@ -36,9 +36,7 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
     private readonly TimeProvider _time = archiving.Services.Time;
 
     /// <summary>The modification time before which files are old enough, in nanoseconds since 1970.</summary>
-    public static long LatestMtime(JobRun run) =>
-        (run.Services.Time.GetUtcNow() - run.Job.MinAge!.Value - DateTimeOffset.UnixEpoch).Ticks
-        * TimeSpan.NanosecondsPerTick;
+    public static long LatestMtime(JobRun run) => FileTimes.Of(run.Services.Time.GetUtcNow() - run.Job.MinAge!.Value);
 
     /// <summary>Removes what may be removed.</summary>
     /// <param name="hasJumped">Whether the clock may be wrong. By a wrong clock all files are old.</param>

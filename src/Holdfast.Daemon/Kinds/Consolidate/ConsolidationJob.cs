@@ -155,7 +155,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     private CopySearch BeginSearch(JobConfig job, long? copied)
     {
         var interval = job.Every < TimeSpan.FromDays(1) ? job.Every.Value : TimeSpan.FromDays(1);
-        var merged = DateTimeOffset.UnixEpoch.AddTicks((copied ?? 0) / TimeSpan.NanosecondsPerTick) - interval;
+        var merged = FileTimes.ToTime(copied ?? 0) - interval;
         return new CopySearch(CopySearch.Before(merged), time.GetUtcNow() + interval + CopySearch.Margin, []);
     }
 

@@ -138,7 +138,7 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None },
         Verify = VerifyRule.Readback,
         Acl = AclRule.Overwrite,
-        Pairs = true,
+        DetectsRenames = true,
         Progress = progress,
     };
 

@@ -251,7 +251,7 @@ internal sealed class SelfBackupJob(
             Mode = Modes.O600,
             Uid = owner?.Uid ?? 0,
             Gid = owner?.Gid ?? 0,
-            Mtime = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100,
+            Mtime = FileTimes.Of(time.GetUtcNow()),
         };
         if (
             store.GetCapability<IDirectoryStore>() is { } directories

@@ -155,7 +155,7 @@ internal sealed class TestBackup(IProbingStore store, Func<string, bool, ValueTa
                 MaxDelete = MassLimit.None,
                 MinFreePercent = 0,
             },
-            Pairs = true,
+            DetectsRenames = true,
             HasCatalog = true,
             MayStream = true,
         };

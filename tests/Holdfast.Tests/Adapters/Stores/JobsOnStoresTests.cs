@@ -113,7 +113,7 @@ public sealed class JobsOnStoresTests : IAsyncDisposable
             Destination = destination,
             Before = await StoresBefore.ReadAsync(_state.Stores, Cancellation),
             Planner = new MirrorPlanner(new MirrorRules { IsBackup = true }, Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity)),
-            Pairs = true,
+            DetectsRenames = true,
         }, Cancellation);
         var finding = Assert.Single(await _state.Findings.OpenAsync("job", 10, Cancellation)).Finding;
         Assert.Equal((RunState.Succeeded, "empty-source", Severity.Warning), (run.State, finding.Code, finding.Severity));
@@ -204,7 +204,7 @@ public sealed class JobsOnStoresTests : IAsyncDisposable
             Before = await StoresBefore.ReadAsync(_state.Stores, Cancellation),
             Planner = new MirrorPlanner(rules, Fidelity.Common(_source.Facts.Fidelity, destination.Facts.Fidelity)),
             Guards = new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
-            Pairs = job == "mirror",
+            DetectsRenames = job == "mirror",
             MayStream = true,
         }, Cancellation);
     }

@@ -157,7 +157,7 @@ public sealed class RefusedEntryTests : IAsyncDisposable
             Before = await StoresBefore.ReadAsync(_state.Stores, Cancellation),
             Planner = new MirrorPlanner(new MirrorRules { Extraneous = ExtraneousRule.Delete }, Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity)),
             Guards = new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
-            Pairs = true,
+            DetectsRenames = true,
             MayStream = true,
         }, Cancellation);
     }

@@ -203,7 +203,7 @@ public sealed class RetentionTests : IAsyncDisposable
             Before = await StoresBefore.ReadAsync(_lab.State.Stores, DaemonFixture.None),
             Planner = new MirrorPlanner(new MirrorRules { IsBackup = true }, Fidelity.Common(_lab.Source.Facts.Fidelity, _lab.Destination.Facts.Fidelity)),
             Guards = new GuardRules { MaxOverwrite = new MassLimit(null, content == "encrypted" ? 0 : watched is null ? 10 : 2) },
-            Pairs = true,
+            DetectsRenames = true,
             KeepsVersions = true,
             Question = question,
         }, DaemonFixture.None);

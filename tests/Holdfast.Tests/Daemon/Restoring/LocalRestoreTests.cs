@@ -51,7 +51,7 @@ public sealed class LocalRestoreTests : IAsyncDisposable
             Destination = destination,
             Before = before,
             Planner = new MirrorPlanner(new MirrorRules { Extraneous = ExtraneousRule.Delete }, Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity)),
-            Pairs = true,
+            DetectsRenames = true,
         }, None);
     }
 

@@ -84,7 +84,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
             Before = await StoresBefore.ReadAsync(State.Stores, Cancellation),
             Planner = new MirrorPlanner(new MirrorRules { IsBackup = true }, common),
             Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None },
-            Pairs = true,
+            DetectsRenames = true,
             KeepsVersions = true,
             HasCatalog = true,
             Installation = _backup is LocalStore or MemoryStore ? null : new Installation("id", "machine"),

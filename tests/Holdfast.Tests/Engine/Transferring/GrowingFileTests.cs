@@ -164,7 +164,7 @@ public sealed class GrowingFileTests : IAsyncDisposable
         {
             Run = request.Run with { Job = "check", Kind = "verify" }, BaselineJob = "mirror", Source = new FaultyStore(_lab.Source, _faults),
             Destination = ofCopy is null ? request.Destination : new FaultyStore(request.Destination, ofCopy),
-            Planner = new VerifyPlanner(ofCopy is null ? 0 : 1, 0, [], new MirrorRules()), IncludesSettled = true, IsReadOnly = true, Pairs = false, MayStream = false,
+            Planner = new VerifyPlanner(ofCopy is null ? 0 : 1, 0, [], new MirrorRules()), IncludesSettled = true, IsReadOnly = true, DetectsRenames = false, MayStream = false,
         }, TestContext.Current.CancellationToken);
         return (run.State, run.Tally.Done);
     }
