@@ -61,8 +61,8 @@ internal sealed class RecordedNames
     public IReadOnlyList<TreePath> Paths { get; private set; } = [];
 
     /// <summary>
-    /// The directory from which restic has saved relative paths, with the owner of these; null if there is none.
-    /// Its own owner and mode are not saved.
+    /// The directory from which restic has saved relative paths; null if there is none. Its owner and mode are not
+    /// saved. It has the owner of those paths if it is in a directory of that user's name, as a home is; otherwise root.
     /// </summary>
     public (string Path, int Uid, int Gid)? WorkingDirectory { get; private set; }
 
@@ -118,7 +118,11 @@ internal sealed class RecordedNames
             && await tree.FindAsync(recorded.Paths.DefaultIfEmpty(TreePath.Root).First(), cancellation)
                 is { Row: { KnowsOwner: true } row }
         )
-            recorded.WorkingDirectory = (directory, row.Source.Uid, row.Source.Gid);
+            recorded.WorkingDirectory =
+                recorded.Top?.Names.GetValueOrDefault(new AccountId(false, row.Source.Uid)) is { Length: > 0 } user
+                && directory.Split('/').Contains(user)
+                    ? (directory, row.Source.Uid, row.Source.Gid)
+                    : (directory, 0, 0);
         return recorded;
     }
 

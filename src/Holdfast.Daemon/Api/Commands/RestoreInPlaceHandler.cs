@@ -211,9 +211,9 @@ internal static class RestoreInPlaceHandler
         // An empty directory, such as the top of a new disk, gets the owner and mode of the source.
         var isNew = Directory.Exists(place) && OuterDirectories.IsEmpty(place);
         await call.Sink.OutputAsync($"{saved.Name}: {place}", cancellation);
-        if (saved.Recorded.WorkingDirectory is { Path: var unsaved } && !Directory.Exists(unsaved))
+        if (saved.Recorded.WorkingDirectory is { Path: var unsaved, Uid: var owner } && !Directory.Exists(unsaved))
             await call.Sink.OutputAsync(
-                $"Note: the snapshot lacks the owner and mode of {unsaved}, so it gets mode 700; open it with chmod if others may enter it",
+                $"Note: the snapshot lacks the owner and mode of {unsaved}, so it gets mode 700 and belongs to {(owner == 0 ? "root" : "the owner of its files")}; use chown and chmod if others may enter it",
                 cancellation
             );
         if (

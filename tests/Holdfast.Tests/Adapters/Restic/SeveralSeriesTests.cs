@@ -2,6 +2,7 @@ using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -190,6 +191,24 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Equal(Posix.Lstat(Bytes("data/f"))!.Inode, Posix.Lstat(Bytes("two/link"))!.Inode);
 
         byte[] Bytes(string path) => Posix.Join(Stage.Place(path), default);
+    }
+
+    [Theory]
+    [InlineData("data", "0")]
+    [InlineData("data/daemon", "1")]
+    public async Task The_working_directory_of_restic_belongs_to_a_user_only_in_a_home(string directory, string owner)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        Stage.Write($"{directory}/docs/f", "private");
+        Tools.Run("chown", "-R", "daemon", Stage.Place($"{directory}/docs"));
+        await _repository.ResticAsync("init");
+        _repository.ResticDirectory = directory;
+        await _repository.ResticAsync("backup", "docs");
+        Directory.Delete(Stage.Place("data"), recursive: true);
+
+        await WithBackupAsync("restore", "--in-place");
+
+        Assert.Equal(owner, $"{Posix.Lstat(Posix.Join(Stage.Place(directory), default))!.Uid}");
     }
 
     [Theory]
