@@ -103,6 +103,8 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     )
     {
         var (needed, deleted, file) = (new List<SavedState>(), new List<SavedState>(), new List<SavedState>());
+        var beforeDamage = new List<(SavedState Intact, BaselineEntry Damaged)>();
+        var damagedNow = new HashSet<ContentHash?>();
         var staying = snapshots.Select(one => one.Number).Where(number => !going.Contains(number)).ToList();
         var states =
             going.Count == 0
@@ -128,6 +130,11 @@ internal sealed class CollapseFinder(IStateDb state, string store)
                     if (last.Until == 0)
                         Note(last.Row, first.Row.Size, file[before + 1].Row.Source.Mtime / 1_000_000_000);
                 }
+                if (last is { Until: 0, Row.IsInconsistent: true })
+                    damagedNow.Add(last.Row.Hash);
+                var damaged = file.FindLastIndex(one => one.Row.IsInconsistent);
+                if (damaged > 0 && file.Take(damaged).LastOrDefault(one => !one.Row.IsInconsistent) is { } intact)
+                    beforeDamage.Add((intact, file[damaged].Row));
                 file.Clear();
             }
             if (next is not null)
@@ -135,6 +142,12 @@ internal sealed class CollapseFinder(IStateDb state, string store)
         }
         var followed = await FindLastGoodAsync(pair, deleted.Select(one => one.Row), cancellation);
         needed.AddRange(deleted.Where(one => followed.Contains(one.Row)));
+        // The last intact content stays for as long as the source has the damaged one, also under another name.
+        needed.AddRange(
+            from one in beforeDamage
+            where !IsForRoom && damagedNow.Contains(one.Damaged.Hash) && IsGoing(one.Intact)
+            select one.Intact
+        );
         return [.. needed.SelectMany(one => going.Where(one.Spans).OrderDescending().Take(1))];
 
         bool IsGoing(SavedState one) =>

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -142,6 +143,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 Add(OperationKind.Forget, alias, "deleted, and kept under this name");
             }
         }
+        var logs = await AddLogsAsync(own, cancellation);
         await AddCopiesAsync(cancellation);
         await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, _scope, cancellation))
             AddVersion(version);
@@ -200,6 +202,12 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             "Stores that have missed a rename keep it until you purge",
             await FindUnrenamedAsync(earlier, cancellation)
         );
+        Note(
+            store.Facts.IsRepository
+                ? "The logs of this database go with it"
+                : "Its rows can also be in these files, which stay until you purge them",
+            logs.Select(log => $"{log}")
+        );
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
         Note(
@@ -212,6 +220,45 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         var isInJob = Only is null || _snapshots.Keys.Any(pair => !Series.HasDeletedFiles(pair.Job));
         if (isInJob && _operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
             _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+    }
+
+    // restic, and jobs with 'databases: as-files', save the log of a database as a file of its own.
+    private async Task<List<TreePath>> AddLogsAsync(
+        List<(long Pair, SavedState State)> own,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<(SyncPair Pair, SavedState State)>();
+        var names = Scope.Of([
+            .. DatabaseFiles.LogsOf(path).Select(one => one.Log).Distinct().Select(log => new ScopeItem(log, false)),
+        ]);
+        foreach (var pair in _snapshots.Keys)
+        {
+            await foreach (var saved in state.Snapshots.ReadAllAsync(pair, names, cancellation))
+            {
+                if (saved.Row is { Kind: EntryKind.File, Size: > 0 })
+                    found.Add((pair, saved));
+            }
+        }
+        if (found.Count == 0 || (store.Facts.IsRepository && !await IsDatabaseAsync(own, cancellation)))
+            return [];
+        foreach (var log in found.Where(_ => store.Facts.IsRepository).GroupBy(one => one.State.Row.Path))
+        {
+            Saved.AddRange(log.Select(one => new SavedPath(one.Pair, log.Key)).Distinct());
+            AddStates(log.Key, [.. log.Select(one => (one.Pair.Id, one.State))], "");
+        }
+        return [.. found.Select(one => one.State.Row.Path).Distinct()];
+    }
+
+    // A name alone does not make a file the log of another.
+    private async Task<bool> IsDatabaseAsync(List<(long Pair, SavedState State)> own, CancellationToken cancellation)
+    {
+        var rows = own.Select(one => one.State.Row);
+        if (rows.LastOrDefault(row => row.Path == path && row is { Kind: EntryKind.File, Size: > 0 }) is not { } file)
+            return false;
+        await using var content = await store.OpenReadAsync(file.AsSeen(file.Destination), cancellation);
+        var start = await content.ReadStartAsync(DatabaseFiles.Magic.Length, cancellation);
+        return DatabaseFiles.Magic.SequenceEqual(start);
     }
 
     // Among the deleted files of a repository, the later of a file and a directory with one name has a tilde.

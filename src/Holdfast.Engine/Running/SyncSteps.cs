@@ -728,8 +728,11 @@ internal sealed class SyncSteps(
             IsPinned = isPinned,
             KeepsVersions = request.KeepsVersions,
             KeepsLastIntact =
-                request is { IsBackup: true, Destination.Facts.IsRepository: false }
-                && request.Destination.GetCapability<IVersionStore>() is not null,
+                request.IsBackup
+                && (
+                    request.Destination.Facts.IsRepository
+                    || request.Destination.GetCapability<IVersionStore>() is not null
+                ),
             HiddenAcls =
                 request.Applied is not null
                 && request.Destination.GetCapability<IMetadataStore>() is { SetsAclsLater: true } server

@@ -81,6 +81,54 @@ public sealed class RepositoryDatabaseTests : IDisposable
         await _repository.AssertSavedAsync();
     }
 
+    [Fact]
+    public async Task A_damaged_database_is_saved_and_its_last_intact_snapshot_stays()
+    {
+        _repository.Configure("keep: { days: 2 }");
+        Sql("create table games(id, moves); create table orders(id)", Insert(1, 200));
+        await Stage.DayAsync();
+        await using (var file = File.OpenWrite(Database))
+        {
+            file.Position = 10 * 4096;
+            await file.WriteAsync(new byte[4096], TestContext.Current.CancellationToken);
+        }
+        foreach (var order in Enumerable.Range(1, 6))
+        {
+            Sql($"insert into orders values({order})");
+            await Stage.TryAsync("run");
+            Stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+
+        await _repository.ResticAsync("restore", "latest", "--target", _repository.Place("judged"));
+        await _repository.RunAsync("restore", "one:.", "--at", "1", "--to", "./intact");
+
+        Assert.Equal("6", await Stage.AskAsync("select count(*) from orders", $"judged{Database}"));
+        Assert.Equal("ok", await Stage.AskAsync("pragma integrity_check", "intact/games.db"));
+        Assert.InRange((await _repository.ListByResticAsync()).Length, 2, 5);
+    }
+
+    [Fact]
+    public async Task A_purge_takes_the_log_that_restic_saved_with_a_database_and_no_other_file()
+    {
+        Sql(KeepLog, Create, Insert(1, 100));
+        Stage.Write("data/diary", "no database");
+        Stage.Write("data/diary-journal", "no log");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 00:00:00", Stage.Place("data"));
+        await Stage.DayAsync();
+
+        foreach (var name in new[] { "games.db", "diary" })
+        {
+            var plan = BackupFixture.Rows(await Stage.RunAsync(null, "purge", $"data:{name}", "--json"))[0];
+            await _repository.RunAsync("approve", plan.GetProperty("id").GetString()!);
+        }
+
+        var found = await _repository.ResticAsync("find", "*-wal", "*-journal");
+        Assert.DoesNotContain("games.db-wal", found, StringComparison.Ordinal);
+        Assert.Contains("diary-journal", found, StringComparison.Ordinal);
+        await _repository.ResticAsync("check", "--read-data");
+    }
+
     // The keys decide how many pages are split, so they are the same each time.
     private static string Insert(int first, int last) =>
         $"insert into games select substr(sha3(value), 1, 16), randomblob(400) from generate_series({first}, {last})";
