@@ -99,7 +99,7 @@ internal sealed class SeriesReader(
                 : [];
             most = Math.Max(most, recorded is [var only] ? only.Files : series.Last.CountFiles());
         }
-        var each = new Dictionary<TreePath, long>();
+        var (each, trees) = (new Dictionary<TreePath, long>(), new List<EarlierTree>());
         foreach (
             var series in _all.Where(one => one.Last is { Own: null, HasDeletedFiles: false } && IsOfThisHost(one))
         )
@@ -112,7 +112,10 @@ internal sealed class SeriesReader(
                 // A job leaves its other sources out of one around them.
                 var directory = TreePath.FromAbsolute(location);
                 var inner = counted.Where(one => one.Directory.IsBelow(directory)).Sum(one => one.Files);
-                var files = await CountFilesAsync(pair, directory, cancellation) - inner;
+                var top = SourceList.Is(list) ? TreePath.From(name) : TreePath.Root;
+                var tree = await FindTreeAsync(pair, directory, top, cancellation);
+                var files = (tree is null ? 0 : await CountFilesAsync(tree, cancellation)) - inner;
+                trees.AddRange(tree is null ? [] : [tree]);
                 counted.Add((directory, files));
                 if (SourceList.Is(list))
                     each[TreePath.From(name)] = Math.Max(files, each.GetValueOrDefault(TreePath.From(name)));
@@ -120,21 +123,31 @@ internal sealed class SeriesReader(
             most = Math.Max(most, counted.Sum(one => one.Files));
         }
         var host = within.Exists(IsOfThisHost) || each.Count > 0 ? null : within.FirstOrDefault()?.Last.Host;
-        return most > 0 || host is not null ? new Predecessor(host, most) { Sources = each } : null;
+        return most > 0 || host is not null ? new Predecessor(host, most) { Sources = each, Trees = trees } : null;
     }
 
-    // The files of a directory in a series, whose snapshots can be of more than that, or of less.
-    private async Task<long> CountFilesAsync(SyncPair pair, TreePath wanted, CancellationToken cancellation)
+    // What a series has of the directory of a source. Its snapshots can be of more than that, or of less.
+    private async Task<EarlierTree?> FindTreeAsync(
+        SyncPair pair,
+        TreePath wanted,
+        TreePath inJob,
+        CancellationToken cancellation
+    )
     {
         var top = await state
             .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation)
             .FirstOrDefaultAsync(cancellation);
         if (top?.Extra?.Names?.Location is not ['/', ..] location)
-            return 0;
+            return null;
         var saved = TreePath.FromAbsolute(location);
-        var inside = wanted.IsBelow(saved) ? wanted.Rebase(saved, TreePath.Root) : TreePath.Root;
-        if (saved != wanted && !saved.IsBelow(wanted) && !wanted.IsBelow(saved))
-            return 0;
+        return wanted.IsIn(saved) ? new EarlierTree(inJob, pair, wanted.Rebase(saved, TreePath.Root))
+            : saved.IsBelow(wanted) ? new EarlierTree(saved.Rebase(wanted, inJob), pair, TreePath.Root)
+            : null;
+    }
+
+    private async Task<long> CountFilesAsync(EarlierTree tree, CancellationToken cancellation)
+    {
+        var (_, pair, inside) = tree;
         if ((await state.Views.SizeAsync(pair, inside, cancellation)).Files is > 0 and var files)
             return files;
         // Earlier files count too: restic saves an unmounted disk as an empty directory.

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -284,10 +285,21 @@ public static class PlanGuard
         var (source, now, files) = plan.Predecessor.Sources.Select(one => (Name: $"the source {one.Key}", Now: plan.AddedTo(one.Key), Files: one.Value))
             .Prepend((Name: "the source", Now: plan.SourceFiles, Files: total))
             .FirstOrDefault(one => one.Files - one.Now > (one.Now == 0 ? 0 : Math.Max(one.Now, FewFiles)));
+        if (plan.Predecessor.LostMounts is [_, ..] mounts) return LostMounts(mounts);
         if (source is null) return null;
         var before = host is null && now == 0 ? "restic has saved some" : $"{host ?? "the last snapshot of restic"} had {HumanFormat.Count(files)}";
         var message = $"this is the first run of this machine, and {source} has {HumanFormat.Of(now, "file")} where {before}; nothing was changed. "
             + (host is null ? "If files are missing, restore them first" : $"If it replaces that machine, add 'snapshot-host: {host}' to the store, and restore the source");
+        return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
+    private static Refusal LostMounts(IReadOnlyList<Entry> mounts)
+    {
+        var named = mounts.Take((int)FewFiles).Select(mount => mount.IsSkippedMount
+            ? $"{mount.Path} is another file system, which needs 'mounts: include' on the source"
+            : $"{mount.Path} is empty, as if its disk was not mounted");
+        var message = $"this is the first run, and it would lack files that restic has saved: {string.Join("; ", named)}{(mounts.Count > FewFiles ? "; and more" : "")}. "
+            + "Nothing was changed. If that is intended, approve the run";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

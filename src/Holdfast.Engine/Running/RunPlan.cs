@@ -21,6 +21,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     private const int MaxUnstored = 4000;
     private readonly PlanSum _streamed = new();
     private Predecessor? _predecessor;
+    private List<Finding> _ofPredecessor = [];
     private readonly StoredPlan _stored = new(state, request, pair);
     private readonly ChangeInspector _inspector = new(request, request.CommonFidelity, time);
     private readonly List<TreePath> _marked = [];
@@ -33,7 +34,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     public bool Streams { get; private set; }
 
     /// <summary>What the planner reported.</summary>
-    public IReadOnlyList<Finding> Findings => _predecessor is { Host: { } host } ? [NewHistory(host), .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
+    public IReadOnlyList<Finding> Findings => _ofPredecessor.Count > 0 ? [.. _ofPredecessor, .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
 
     /// <summary>The comparison with a backup that the state knows only from its catalog; null for other runs.</summary>
     public FirstRun? FirstRun { get; private set; }
@@ -65,6 +66,12 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     {
         if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository)
             _predecessor = await repository.FindPredecessorAsync(state, request.Run.Job, cancellation);
+        if (_predecessor is not null)
+        {
+            var earlier = new EarlierFiles(state, request, _predecessor.Trees);
+            _predecessor = _predecessor with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
+            _ofPredecessor = _predecessor.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
+        }
         Streams = request is { IsReadOnly: true, PlanOnly: false }
             || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
                 && !(MayMeetOthers && (request.Destination.Facts.HasOnlyFiles || request.Question is not null)) && await FitsAsync(cancellation));

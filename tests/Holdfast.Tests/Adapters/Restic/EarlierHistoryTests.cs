@@ -690,6 +690,40 @@ public sealed class EarlierHistoryTests : IDisposable
         Assert.Contains("--exclude-file", await _repository.RunAsync("run"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_first_run_asks_about_an_empty_directory_that_took_the_place_of_a_saved_one(bool isOther)
+    {
+        await BeginAsync();
+        Stage.Write("data/disk/photo", "on the disk");
+        await BackUpAsync("2025-01-01", "data");
+        if (isOther)
+            Directory.Move(Stage.Place("data/disk"), Stage.Place("unmounted"));
+        else
+            File.Delete(Stage.Place("data/disk/photo"));
+        Directory.CreateDirectory(Stage.Place("data/disk"));
+
+        var (code, told) = await Stage.TryAsync("run");
+
+        Assert.Equal(isOther, code != ExitCode.Done);
+        Assert.Equal(isOther, told.Contains("disk is empty, as if its disk", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_first_run_names_what_restic_has_saved_and_the_job_excludes()
+    {
+        await BeginAsync();
+        Stage.Write("data/media/upload", "saved by restic");
+        await BackUpAsync("2025-01-01", "data");
+        _repository.Configure("exclude: [/media, /proc]");
+
+        var told = await _repository.RunAsync("run");
+
+        Assert.Matches("media/upload: restic has saved this file, but the rule '.*/media'", told);
+        Assert.DoesNotContain("/proc", told, StringComparison.Ordinal);
+    }
+
     private async Task BeginAsync()
     {
         Stage.Write("data/kept", "kept");
