@@ -166,7 +166,7 @@ internal static class SnapshotFindings
             )
         );
         others.RemoveAll(one => tree.Parts.Any(read => read.Copy.Pair.Id == one.Copy.Pair.Id));
-        var isOfStore = request.Path.IsRoot && (request.IsOfBackup || request.Origin == request.Store);
+        var isOfStore = request.Path.IsRoot && request.Origin == request.Store;
         if (
             request is { WithDeleted: true, Limit: null }
             && await FindUnsearchedAsync(others, tree, isOfStore ? null : request.Path, state, cancellation)

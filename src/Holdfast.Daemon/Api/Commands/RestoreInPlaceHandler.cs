@@ -60,7 +60,10 @@ internal static class RestoreInPlaceHandler
                 exit = ExitCode.Failed;
             }
         }
-        if (request is { Path.IsRoot: true, At: not null } and ({ Snapshot: null } or { WantsLatest: true }))
+        if (
+            request is { Path.IsRoot: true, At: not null } and ({ Snapshot: null } or { WantsLatest: true })
+            && request.Origin == store
+        )
             exit = RunHandler.Worse(
                 exit,
                 await NameOtherProgramsAsync(

@@ -687,6 +687,8 @@ public sealed class EarlierHistoryTests : IDisposable
         var told = await Stage.RunAsync(ExitCode.Usage, [.. restore, Stage.Place("")]);
 
         Assert.Contains($"one by one: {Stage.Place("data")}, {Stage.Place("two")}", told, StringComparison.Ordinal);
+        await _repository.RunAsync([.. restore, Stage.Place("data")]);
+        await _repository.RunAsync([.. restore[..^2], "--in-place", Stage.Place("data")]);
         Assert.Contains("--exclude-file", await _repository.RunAsync("run"), StringComparison.Ordinal);
     }
 
