@@ -71,7 +71,7 @@ internal sealed class ExtraEntries(
     /// <summary>Where the sources of the snapshot began and ended.</summary>
     public required RecordedNames Recorded { get; init; }
 
-    /// <summary>What the snapshot left out by rules that it does not record; null if it records all.</summary>
+    /// <summary>What a snapshot of restic left out by rules that it does not record; null for other snapshots.</summary>
     public LeftOutEntries? LeftOut { get; init; }
 
     /// <summary>What an update changes; null for other restores.</summary>
@@ -244,8 +244,8 @@ internal sealed class ExtraEntries(
             );
     }
 
-    /// <summary>A file with rules may have excluded itself. restic records no rules that it has read from files.</summary>
-    public static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
+    // A file with rules may have excluded itself. restic records no rules that it has read from files.
+    private static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
         selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null))
         || tree.Parts.Any(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
 

@@ -469,9 +469,10 @@ public sealed class RepositoryIndex : IRepositoryIndex
         {
             try
             {
-                if (_connection.IsInTransaction && (!isLookup || ++_lookups % LookupsPerTransaction == 0))
-                    _connection.Prepare("COMMIT").Run();
-                if (isLookup && !_connection.IsInTransaction)
+                if (_lookups > 0 && (!isLookup || _lookups == LookupsPerTransaction))
+                    EndLookups();
+                // A lookup inside a change is part of that transaction.
+                if (isLookup && (_lookups > 0 || !_connection.IsInTransaction) && _lookups++ == 0)
                     _connection.Prepare("BEGIN").Run();
                 return work();
             }
@@ -481,6 +482,13 @@ public sealed class RepositoryIndex : IRepositoryIndex
                 throw new StateException($"{_path} was damaged, and is rebuilt from the repository: try again", e);
             }
         }
+    }
+
+    private void EndLookups()
+    {
+        _lookups = 0;
+        if (_connection.IsInTransaction)
+            _connection.Prepare("COMMIT").Run();
     }
 
     private void Change(Action work) =>
