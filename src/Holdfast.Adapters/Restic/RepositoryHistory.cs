@@ -111,7 +111,7 @@ internal sealed class RepositoryHistory(
             ?.Incomplete;
     }
 
-    public async ValueTask<Predecessor?> FindPredecessorAsync(
+    public async ValueTask<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
         IStateDb state,
         string job,
         CancellationToken cancellation

@@ -78,10 +78,13 @@ internal sealed class SeriesReader(
         [.. _all.Except(ListWanted(isRun: false)).Select(series => series.Last.Host).Distinct(StringComparer.Ordinal)];
 
     /// <summary>See <see cref="IRepository.FindPredecessorAsync"/>.</summary>
-    public async Task<Predecessor?> FindPredecessorAsync(string job, CancellationToken cancellation)
+    public async Task<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
+        string job,
+        CancellationToken cancellation
+    )
     {
         if (PredecessorsOf(job).FirstOrDefault()?.Last is { } last)
-            return new Predecessor(last.Host, last.CountFiles());
+            return (new Predecessor(last.Host, last.CountFiles()), []);
         if (options.Jobs.FirstOrDefault(one => one.Name == job) is not { Directories: var sources, Source: var list })
             return null;
         var within = _all.FindAll(series =>
@@ -123,7 +126,7 @@ internal sealed class SeriesReader(
             most = Math.Max(most, counted.Sum(one => one.Files));
         }
         var host = within.Exists(IsOfThisHost) || each.Count > 0 ? null : within.FirstOrDefault()?.Last.Host;
-        return most > 0 || host is not null ? new Predecessor(host, most) { Sources = each, Trees = trees } : null;
+        return most > 0 || host is not null ? (new Predecessor(host, most) { Sources = each }, trees) : null;
     }
 
     // What a series has of the directory of a source. Its snapshots can be of more than that, or of less.

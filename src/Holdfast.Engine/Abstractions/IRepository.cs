@@ -9,6 +9,12 @@ namespace Holdfast.Engine.Abstractions;
 /// <param name="Until">The first one after them; 0 for none.</param>
 public sealed record SavedPath(SyncPair Pair, TreePath Path, long Since = 0, long Until = 0);
 
+/// <summary>A directory of a job that is also in a series of restic.</summary>
+/// <param name="InJob">Its path in the job.</param>
+/// <param name="Pair">The series.</param>
+/// <param name="InSeries">Its path there.</param>
+public sealed record EarlierTree(TreePath InJob, SyncPair Pair, TreePath InSeries);
+
 /// <summary>The result of the check of a repository.</summary>
 /// <param name="Damage">Its damaged files.</param>
 /// <param name="Snapshots">The number of its snapshots.</param>
@@ -41,8 +47,12 @@ public interface IRepository
     ValueTask<SnapshotGaps?> FindGapsAsync(string run, CancellationToken cancellation);
 
     /// <summary>What saved the sources of a job before its first run: a job of that name on another machine, or restic.</summary>
-    /// <returns>Null for nothing.</returns>
-    ValueTask<Predecessor?> FindPredecessorAsync(IStateDb state, string job, CancellationToken cancellation);
+    /// <returns>Null for nothing. The trees are those in which restic has saved the sources on this machine.</returns>
+    ValueTask<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
+        IStateDb state,
+        string job,
+        CancellationToken cancellation
+    );
 
     /// <summary>The files of snapshots that were written since some time, and are damaged.</summary>
     ValueTask<IReadOnlyList<TreePath>> ListUnreadableAsync(DateTimeOffset since, CancellationToken cancellation);

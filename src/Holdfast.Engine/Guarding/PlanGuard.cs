@@ -1,5 +1,4 @@
 using System.Globalization;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 

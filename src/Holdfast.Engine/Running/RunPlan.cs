@@ -64,13 +64,12 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>Chooses whether the plan is applied while it is made.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellation)
     {
-        if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository)
-            _predecessor = await repository.FindPredecessorAsync(state, request.Run.Job, cancellation);
-        if (_predecessor is not null)
+        if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository
+            && await repository.FindPredecessorAsync(state, request.Run.Job, cancellation) is var (found, trees))
         {
-            var earlier = new EarlierFiles(state, request, _predecessor.Trees);
-            _predecessor = _predecessor with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
-            _ofPredecessor = _predecessor.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
+            var earlier = new EarlierFiles(state, request, trees);
+            _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
+            _ofPredecessor = found.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
         }
         Streams = request is { IsReadOnly: true, PlanOnly: false }
             || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
