@@ -28,7 +28,7 @@ internal static class StatusText
     public static string OfStore(string state) => state switch { "present" => "available", "absent" => "unavailable", "failing" => "error", _ => state };
 
     /// <summary>Of a copy of one file.</summary>
-    public static string OfCopy(string state) => state switch { "absent" => "missing", "trash" => "earlier", _ => state };
+    public static string OfCopy(string state) => state switch { "absent" => "missing", "trash" => "in trash", _ => state };
 
     /// <summary>Of the whole installation.</summary>
     public static string OfHealth(string health) => health switch { "warnings" => "warning", "errors" => "error", _ => health };

@@ -108,10 +108,12 @@ internal sealed class CopyTable(TreePath path)
     public async IAsyncEnumerable<CopyRow> SavedAsync(
         IStateDb state, StorePath where, string? origin, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        // Of several versions with the size and time of the present file, that is the newest.
+        var withPresent = new HashSet<long>();
         await foreach (var (copy, saved, snapshot) in new SavedVersions(state, where).ListAsync(cancellation))
         {
             var (row, modified) = (saved.Row, FileTimes.ToTime(saved.Row.Source.Mtime));
-            var isPresent = saved.Until == 0 && _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
+            var isPresent = _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size) && withPresent.Add(copy.Pair.Id);
             if (isPresent || !(Series.IsRepository(copy.Pair.DestinationUuid) || await IsElsewhereAsync(state, copy.Pair, row, cancellation))) continue;
             var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
             yield return new CopyRow
