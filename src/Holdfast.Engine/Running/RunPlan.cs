@@ -67,7 +67,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository
             && await repository.FindPredecessorAsync(state, request.Run.Job, cancellation) is var (found, trees))
         {
-            var earlier = new EarlierFiles(state, request, trees);
+            var earlier = new PredecessorFiles(state, request, trees);
             _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
             _ofPredecessor = found.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
         }

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Running;
 
 /// <summary>Finds what restic has saved of a source, and the first run of its job would not.</summary>
-internal sealed class EarlierFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
+internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
 {
     private const int MaxNamed = 10;
 
