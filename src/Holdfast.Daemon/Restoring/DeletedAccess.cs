@@ -63,9 +63,11 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
             var states = past.State.Snapshots.StatesOfAsync(part.Copy.Pair, path, cancellation);
             foreach (var one in await states.Where(one => one.Row.IsDirectory).ToListAsync(cancellation))
             {
-                var was = past.Store.Facts.IsRepository
-                    ? await DescribeAsync(new SavedEntry(part, one), cancellation)
-                    : now;
+                // A mode that was only assumed, as for restic's working directory, has kept nobody out.
+                var was =
+                    past.Store.Facts.IsRepository && one.Row.KnowsOwner
+                        ? await DescribeAsync(new SavedEntry(part, one), cancellation)
+                        : now;
                 if (AccessLimit.IsOpened(was, now))
                     stricter.Add((one, was));
                 if (restored.Row.GoneAt > 0 || restored.Row.Source.Inode != one.Row.Source.Inode)

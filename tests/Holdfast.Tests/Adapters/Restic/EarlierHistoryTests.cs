@@ -305,14 +305,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData(false, ExitCode.Done)]
     public async Task An_empty_directory_inside_a_path_counts_if_another_took_its_place(bool isOther, ExitCode exit)
     {
-        await BeginAsync();
-        Stage.Write("data/disk/photo", "on the disk");
-        await BackUpAsync("2025-01-01", "data");
-        if (isOther)
-            Directory.Move(Stage.Place("data/disk"), Stage.Place("unmounted"));
-        else
-            File.Delete(Stage.Place("data/disk/photo"));
-        Directory.CreateDirectory(Stage.Place("data/disk"));
+        await EmptySavedDirectoryAsync(isOther);
         await BackUpAsync("2025-01-02", "data");
         await BackUpAsync("2025-01-03", "data");
 
@@ -697,14 +690,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData(false)]
     public async Task The_first_run_asks_about_an_empty_directory_that_took_the_place_of_a_saved_one(bool isOther)
     {
-        await BeginAsync();
-        Stage.Write("data/disk/photo", "on the disk");
-        await BackUpAsync("2025-01-01", "data");
-        if (isOther)
-            Directory.Move(Stage.Place("data/disk"), Stage.Place("unmounted"));
-        else
-            File.Delete(Stage.Place("data/disk/photo"));
-        Directory.CreateDirectory(Stage.Place("data/disk"));
+        await EmptySavedDirectoryAsync(isOther);
 
         var (code, told) = await Stage.TryAsync("run");
 
@@ -724,6 +710,36 @@ public sealed class EarlierHistoryTests : IDisposable
 
         Assert.Matches("media/upload: restic has saved this file, but the rule '.*/media'", told);
         Assert.DoesNotContain("/proc", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_unknown_mode_of_a_working_directory_closes_no_deleted_file()
+    {
+        await BeginAsync();
+        Stage.Write("data/team/notes", "shared");
+        File.SetUnixFileMode(Stage.Place("data/team/notes"), (UnixFileMode)0b110_110_100);
+        File.SetUnixFileMode(Stage.Place("data"), (UnixFileMode)0b111_101_101);
+        _repository.ResticDirectory = "data";
+        await _repository.ResticAsync("backup", "--time", "2024-01-01 00:00:00", ".");
+        Directory.Delete(Stage.Place("data/team"), true);
+        await BackUpAsync("2025-01-01", "data");
+        await _repository.RunAsync("run");
+
+        await _repository.RunAsync("restore", "data:team");
+
+        Assert.Equal((UnixFileMode)0b110_110_100, File.GetUnixFileMode(Stage.Place("data/team/notes")));
+    }
+
+    private async Task EmptySavedDirectoryAsync(bool isOther)
+    {
+        await BeginAsync();
+        Stage.Write("data/disk/photo", "on the disk");
+        await BackUpAsync("2025-01-01", "data");
+        if (isOther)
+            Directory.Move(Stage.Place("data/disk"), Stage.Place("unmounted"));
+        else
+            File.Delete(Stage.Place("data/disk/photo"));
+        Directory.CreateDirectory(Stage.Place("data/disk"));
     }
 
     private async Task BeginAsync()
