@@ -45,6 +45,12 @@ internal sealed class BackupCommand(GlobalOptions globals)
         HelpName = "FILE",
     };
 
+    private readonly Option<string[]> _excluded = new("--exclude")
+    {
+        Description = "Leave out what matches this name, path or pattern, also in later runs. Can be repeated.",
+        HelpName = "PATTERN",
+    };
+
     private readonly Option<bool> _dryRun = GlobalOptions.DryRun();
 
     /// <summary>Makes the command.</summary>
@@ -57,6 +63,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
             _plain,
             _keys,
             _password,
+            _excluded,
             _dryRun,
         };
         command.SetAction(RunAsync);
@@ -134,6 +141,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
                 : null,
             KeyFiles = keys,
             PasswordFile = password,
+            Excluded = parse.GetValue(_excluded) ?? [],
         };
     }
 

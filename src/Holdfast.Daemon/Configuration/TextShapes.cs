@@ -244,7 +244,10 @@ internal sealed class ExcludeShape : ScalarShape<string>
     public override string Expected => "a pattern such as \"*.tmp\" or \".DS_Store\"";
 
     /// <inheritdoc/>
-    public override object? Parse(string text, ParseContext context) => text.Length > 0 && !text.Any(char.IsControl) && Problem(text) is null ? text : null;
+    public override object? Parse(string text, ParseContext context) => IsValid(text) ? text : null;
+
+    /// <summary>Whether a text is such a pattern.</summary>
+    public static bool IsValid(string text) => text.Length > 0 && !text.Any(char.IsControl) && Problem(text) is null;
 
     /// <inheritdoc/>
     public override string? Advise(string text) => text.StartsWith("- ", StringComparison.Ordinal) ? $"write it without the dash: \"{text[2..].Trim()}\"" : Problem(text);

@@ -66,6 +66,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var (destination, sheet) = known is null ? AddDestination(given, location!, request) : (known.Name, null);
         var name = job?.Name
             ?? AddJob(from, destination, earlier, known?.Repository is not null || request.PasswordFile is not null);
+        var doubts = Exclude(name, request.Excluded);
         var config = ConfigLoader.Load(sources with { Text = _text }).Required;
         // Anchors and variables of the environment can give the text another effect.
         if (
@@ -79,10 +80,40 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             Location = location,
             IsNewJob = job is null,
-            Warnings = [.. WarningsOf(request, earlier, continued)],
+            Warnings = [.. WarningsOf(request, earlier, continued), .. doubts],
             Secrets = _secrets,
             Sheet = sheet,
         };
+    }
+
+    // Returns the warnings about the patterns.
+    private List<string> Exclude(string job, IReadOnlyList<string> patterns)
+    {
+        if (patterns.Count == 0)
+            return [];
+        var shape = new ExcludeShape();
+        if (patterns.FirstOrDefault(one => !ExcludeShape.IsValid(one)) is { } wrong)
+            throw new JobException($"--exclude '{wrong}': {shape.Advise(wrong) ?? $"expected {shape.Expected}"}");
+        var without = ConfigLoader.Load(sources with { Text = _text });
+        _text = patterns.Aggregate(_text, (text, one) => ConfigText.AddToList(text, one, "exclude", "jobs", job));
+        var with = ConfigLoader.Load(sources with { Text = _text });
+        // A list that the job inherits would be replaced, and one that it shares would be changed for others too.
+        if (
+            RulesOf(without, job).Except(RulesOf(with, job)).Any()
+            || _present.Jobs.Any(one =>
+                one.Name != job && !RulesOf(with, one.Name).SequenceEqual(RulesOf(without, one.Name))
+            )
+            || !patterns.All(one => ConfigText.HasItem(_text, one, "jobs", job, "exclude"))
+        )
+            throw new JobException(
+                $"cannot change 'exclude' of the job '{job}' in {sources.File}; add the patterns there yourself"
+            );
+        return [.. with.Warnings.Select(Unplaced).Except(without.Warnings.Select(Unplaced))];
+
+        static IEnumerable<string> RulesOf(ConfigResult loaded, string name) =>
+            loaded.Required.FindJob(name)!.Filters.Rules.Select(rule => rule.Text);
+
+        static string Unplaced(ConfigError one) => $"{one.Message ?? $"--exclude {one.Found}"}: {one.Advice}";
     }
 
     private FoundJob? FindEarlier(BackupArguments request)

@@ -46,6 +46,53 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Excluded_names_and_paths_are_remembered_and_later_ones_are_added()
+    {
+        foreach (var name in new[] { "x.tmp", "cache/1", "2026/cache/2", "a, #b" })
+            Write($"home/photos/{name}", "x");
+
+        await SucceedAsync(
+            "backup",
+            "photos",
+            "../mnt/disk",
+            "--exclude",
+            "*.tmp",
+            "--exclude",
+            At("home/photos/cache"),
+            "--exclude",
+            "a, #b"
+        );
+        Write("home/photos/new.raw", "x");
+        await SucceedAsync("backup", "--exclude", "*.raw", "--exclude", "*.tmp", "photos", "../mnt/disk");
+        await SucceedAsync("run");
+
+        Assert.Equal(
+            ["2026/cache/2", "a.jpg"],
+            Directory
+                .GetFiles(At("mnt/disk/photos"), "*", SearchOption.AllDirectories)
+                .Select(one => Path.GetRelativePath(At("mnt/disk/photos"), one))
+                .Order()
+        );
+        Assert.Single(Regex.Matches(Read(Config), @"\*\.tmp"));
+    }
+
+    [Fact]
+    public async Task A_pattern_that_is_misunderstood_is_named_and_an_invalid_one_changes_nothing()
+    {
+        var (code, _, error) = await RunAsync("backup", "photos", "../mnt/disk", "--exclude", "");
+        Assert.NotEqual(0, code);
+        Assert.Contains("--exclude '': ", error, StringComparison.Ordinal);
+        Assert.False(File.Exists(Config));
+
+        var (_, output, warned) = await RunAsync("backup", "photos", "../mnt/disk", "--exclude", "!a.jpg");
+        Assert.Contains(
+            "--exclude '!a.jpg': an exclamation mark does not negate",
+            output + warned,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_configuration_without_stores_gets_its_first_ones()
     {
         Write(Config, "timezone: UTC\n");

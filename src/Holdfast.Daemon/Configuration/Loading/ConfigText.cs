@@ -67,19 +67,36 @@ public static class ConfigText
         return text.Insert(end, $"{newLine}{text.AsSpan(at - last.Column + 1, last.Column - 1)}{item}");
     }
 
+    /// <summary>Adds an item to a list of an entry, unless it is there. A missing list becomes its second field.</summary>
+    internal static string AddToList(string text, string item, string list, params string[] keys) =>
+        (Find(text, [.. keys, list]), Find(text, keys)) switch
+        {
+            _ when HasItem(text, item, [.. keys, list]) => text,
+            (YamlSequence { Items: [] } empty, _) => text.Insert(OffsetOf(text, empty) + 1, YamlText.Scalar(item)),
+            (null, YamlMapping { Pairs: [var first, var second, ..] }) => Insert(
+                text,
+                second.Key,
+                $"{list}: [{YamlText.Scalar(item)}]",
+                first.Key
+            ),
+            _ => AddItem(text, item, [.. keys, list]),
+        };
+
+    /// <summary>Whether a list has an item. A single item counts as a list.</summary>
+    internal static bool HasItem(string text, string item, params string[] keys) =>
+        Find(text, keys) is var found
+        && ((found as YamlSequence)?.Items ?? [found!]).Any(one => (one as YamlScalar)?.Text == item);
+
     private static bool IsInFlow(string text, YamlPiece first) =>
         text.AsSpan(0, OffsetOf(text, first)).TrimEnd() is [.., '{' or '['];
 
     private static int LengthOf(YamlScalar scalar) => scalar.Text.Length + (scalar.IsPlain ? 0 : 2);
 
-    private static string Insert(string text, YamlPiece first, string item)
+    private static string Insert(string text, YamlPiece next, string item, YamlPiece? first = null)
     {
-        var at = OffsetOf(text, first);
-        var isFlow = IsInFlow(text, first);
-        return text.Insert(
-            at,
-            isFlow ? $"{item}, " : $"{item}\n{text.AsSpan(at - first.Column + 1, first.Column - 1)}"
-        );
+        var at = OffsetOf(text, next);
+        var isFlow = IsInFlow(text, first ?? next);
+        return text.Insert(at, isFlow ? $"{item}, " : $"{item}\n{text.AsSpan(at - next.Column + 1, next.Column - 1)}");
     }
 
     private static string Replace(string text, YamlScalar old, string value)
