@@ -24,8 +24,13 @@ public sealed class MissedChanges
     /// <summary>Whether no name is left.</summary>
     public bool IsEmpty => _names.Count == 0;
 
-    /// <summary>Forgets everything, after a full scan that succeeded.</summary>
-    public void Clear() => (_names, _snapshot, Run) = ([], null, null);
+    /// <summary>Forgets the names of earlier runs, after a full scan that succeeded. Those of that scan stay.</summary>
+    public void ClearEarlier()
+    {
+        // Taking a known result of a full scan has replaced them already.
+        if (Run is null)
+            _names = [];
+    }
 
     /// <summary>Adds the names that are repeated to the scope of a run.</summary>
     public Scope Widen(Scope scope) =>

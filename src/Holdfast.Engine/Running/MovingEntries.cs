@@ -18,7 +18,7 @@ internal sealed class MovingEntries
     private readonly HashSet<TreePath> _above = [];
     private readonly HashSet<(ulong Inode, long Btime)> _identities = [];
 
-    /// <summary>What the next run must look at besides the names that the watcher gives it.</summary>
+    /// <summary>What the next run must look at again. The watcher may have reported these names before this run.</summary>
     public List<ScopeItem> Names { get; } = [];
 
     /// <summary>The number of files that stay.</summary>
@@ -74,16 +74,11 @@ internal sealed class MovingEntries
                 cancellation
             );
         }
-        await CountAsync(request, plan, cancellation);
+        await CountAsync(plan, cancellation);
     }
 
     /// <summary>Adds the files that the run could not copy under their new names, because they had left those too.</summary>
-    public async Task AddVanishedAsync(
-        RunRequest request,
-        RunPlan plan,
-        IEnumerable<Operation> vanished,
-        CancellationToken cancellation
-    )
+    public async Task AddVanishedAsync(RunPlan plan, IEnumerable<Operation> vanished, CancellationToken cancellation)
     {
         var files = vanished
             .Select(operation => operation.Source)
@@ -97,7 +92,7 @@ internal sealed class MovingEntries
             row => files.Contains((row.Source.Inode, row.Btime, row.Size, row.Source.Mtime)),
             cancellation
         );
-        await CountAsync(request, plan, cancellation);
+        await CountAsync(plan, cancellation);
     }
 
     private bool Drops(Operation operation) =>
@@ -114,7 +109,7 @@ internal sealed class MovingEntries
         }
     }
 
-    private async Task CountAsync(RunRequest request, RunPlan plan, CancellationToken cancellation)
+    private async Task CountAsync(RunPlan plan, CancellationToken cancellation)
     {
         if (IsEmpty)
             return;
@@ -122,7 +117,7 @@ internal sealed class MovingEntries
         Names.Clear();
         await foreach (var operation in GoneAsync(plan, cancellation).Where(Drops))
         {
-            if (!request.Scope.IsAll && _above.Contains(operation.Path))
+            if (_above.Contains(operation.Path))
                 Names.Add(new ScopeItem(operation.Path, operation.IsOfDirectory));
             if (operation is { IsOfDirectory: false, Baseline: { } row })
                 (Files, Bytes) = (Files + 1, Bytes + row.Size);

@@ -241,7 +241,7 @@ internal sealed class SyncSteps(
             );
             if (mayMove)
             {
-                await _moving.AddVanishedAsync(request, plan!, Recorder.Vanished, cancellation);
+                await _moving.AddVanishedAsync(plan!, Recorder.Vanished, cancellation);
                 var gone = MovingEntries.GoneAsync(plan!, cancellation).Where(_moving.Take);
                 await records.ApplyAsync(new Transfer(job), gone, cancellation);
             }

@@ -208,7 +208,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         _awaits = null;
         if (end is { Succeeded: false, KeepsPace: true, Retry: null, IsExplained: false }) _hasFailedFiles = true;
         else if (end is { Succeeded: true } or { IsExplained: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
-        if (end is { Succeeded: true } && run.Start.Scope.IsAll) Missed.Clear();
+        if (end is { Succeeded: true } && run.Start.Scope.IsAll) Missed.ClearEarlier();
         if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now, _retry?.Scope ?? end.Retry);
         // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
         if (end is { WasCancelled: true }) end = null;

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.TestKit.Stores;
 using Holdfast.Tests.Engine.Transferring;
 
@@ -104,6 +105,31 @@ public sealed class ChangingSourceTests
         var run = await lab.Engine.RunAsync(lab.Request() with { Source = source, KeepsVersions = true }, Cancellation);
 
         Assert.Equal(["a/1", "z/2"], await FilesAsync(lab, run, 2));
+    }
+
+    [Fact]
+    public async Task A_name_that_a_full_scan_keeps_is_examined_by_the_next_run_although_no_watcher_reports_it()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a/\nz/\nz/1 = first\nz/2 = second");
+        await lab.RunAsync();
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var (moves, missed) = (0, new MissedChanges());
+        var source = new ChangingDuringScan(lab.Source, "z", Move) { Changes = 2 };
+        var run = await lab.Engine.RunAsync(Request() with { Source = source }, Cancellation);
+        missed.ClearEarlier();
+        Assert.Equal(["a/1", "z/2"], await FilesAsync(lab, run, 2));
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+
+        var reported = Scope.Of([new ScopeItem(TreePath.From("a"), true)]);
+        await lab.Engine.RunAsync(Request() with { Scope = reported }, Cancellation);
+
+        Assert.Equal(["a/1", "a/2"], await FilesAsync(lab, run, 3));
+        Assert.True(missed.IsEmpty);
+
+        RunRequest Request() => lab.Request() with { KeepsVersions = true, Missed = missed };
+
+        void Move() => Rename(lab, $"z/{++moves}", $"a/{moves}");
     }
 
     [Fact]
