@@ -36,6 +36,11 @@ internal sealed partial class DaemonFacade
     {
         if (StateDenial is { } denial)
             throw new CommandException(ExitCode.Failed, denial);
+        if (request.KeyFiles.Append(request.PasswordFile ?? "").FirstOrDefault(PipedSecret.IsAt) is { } pipe)
+            throw new CommandException(
+                ExitCode.Usage,
+                $"{pipe} is a pipe, which later runs cannot read; name a file with mode 600"
+            );
         if (StoreProtection.PasswordAmong(request.KeyFiles) is { } sheet)
             request = request with { PasswordFile = sheet, KeyFiles = [] };
         var file = KeptConfigFile;

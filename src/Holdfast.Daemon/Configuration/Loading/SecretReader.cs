@@ -45,20 +45,27 @@ public sealed class SecretReader(IPathResolver paths, Func<string, string?> vari
 
     private async ValueTask<byte[]> FromFileAsync(string path, CancellationToken cancellation)
     {
+        try
+        {
+            var bytes = PipedSecret.TryReadAsync(path, LongestSecret + 1) is { } piped
+                ? await piped.WaitAsync(cancellation)
+                : await FromRegularFileAsync(path, cancellation);
+            return bytes.Length <= LongestSecret ? bytes : throw new SecretException($"file:{path}: too long for a secret");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new SecretException($"file:{path}: {e.Message}"); }
+    }
+
+    private async ValueTask<byte[]> FromRegularFileAsync(string path, CancellationToken cancellation)
+    {
         var resolved = paths.Resolve(path);
         if (resolved.End is not { Kind: PathStepKind.File } end) throw new SecretException($"file:{path}: {resolved.Trouble ?? "file not found"}; put the secret there with mode 600, or change the setting");
         // Container runtimes mount secrets read-only, and readable by every user of the container.
         var forbidden = end.IsOnReadOnlyMount ? OthersChange : OthersReadOrChange;
         if ((end.Mode & forbidden) != 0) throw new SecretException($"file:{path}: accessible to other users; fix it with: chmod 600 {path}");
         Trust($"file:{path}", resolved, StateDirectory is null ? null : paths.Resolve(StateDirectory).End?.Uid);
-        try
-        {
-            await using var file = new FileStream(resolved.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            if (file.Length > LongestSecret) throw new SecretException($"file:{path}: too long for a secret");
-            var bytes = new byte[file.Length];
-            return bytes[..await file.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new SecretException($"file:{path}: {e.Message}"); }
+        await using var file = new FileStream(resolved.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var bytes = new byte[Math.Min(file.Length, LongestSecret + 1)];
+        return bytes[..await file.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)];
     }
 
     // No shell: words are parted by blanks, and nothing else in them means anything.
