@@ -24,6 +24,7 @@ internal sealed partial class DurationShape(TimeSpan least) : ScalarShape<TimeSp
         var bare = text.Trim();
         if (bare.Length > 0 && bare.All(char.IsAsciiDigit)) return $"add a unit: {bare}s for seconds, {bare}m for minutes";
         if (Read(bare) is { } value && value < least) return $"the minimum is {Text(least)}";
+        if (DurationPattern().IsMatch(bare) && Read(bare) is null) return "the maximum is 100 years: 36525d";
         var words = WordPattern().Match(bare);
         return words.Success && Read(words.Groups[1].Value + char.ToLowerInvariant(words.Groups[2].Value[0])) is not null
             ? $"did you mean '{words.Groups[1].Value}{char.ToLowerInvariant(words.Groups[2].Value[0])}'?" : null;

@@ -9,6 +9,7 @@ public sealed class BadInputTests
     // The sign @ marks the place of the error and is taken out.
     [Theory]
     [InlineData("  m: { kind: mirror, from: a, to: [b], every: @5 minutes }", "jobs.m.every", "'5 minutes'", "did you mean '5m'?")]
+    [InlineData("  m: { kind: mirror, from: a, to: [b], every: @36526d }", "jobs.m.every", "'36526d'", "the maximum is 100 years: 36525d")]
     [InlineData("  m: { kind: mirror, from: a, to: [b], every: @300 }", "jobs.m.every", "'300'", "add a unit: 300s for seconds, 300m for minutes")]
     [InlineData("  m: { kind: mirror, from: a, to: [b], @evry: 5m }", "jobs.m.evry", "unknown key 'evry'", "did you mean 'every'?")]
     [InlineData("  m: { kind: mirror, from: a, to: [b], @max_delete: 5% }", "jobs.m.max_delete", "unknown key 'max_delete'", "did you mean 'max-delete'?")]
