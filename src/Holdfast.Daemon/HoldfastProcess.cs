@@ -81,7 +81,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         var live = new LiveRuns();
         var requests = new JobRequests(config, accounts, time, MachineId.Current);
         var unavailableStores = new UnavailableStores(time, isLasting: gate is not null);
-        var records = writes ? new SyncRecords(new SyncStateDb(config.StateDirectory), telling, log, time) : null;
+        var records = writes ? new SyncStateExport(new SyncStateDb(config.StateDirectory), telling, log, time) : null;
         var registry = new RegistryAccess(config, secrets, time);
         var parts = new ClusterParts(config.StateDirectory, isDaemon: gate is not null);
         var problems = new ProblemCollector(config, telling, unavailableStores, time);

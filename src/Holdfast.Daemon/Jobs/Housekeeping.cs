@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Jobs;
 /// Deletes old data once a day: details of runs whose trash is gone, events, entries of the audit log, log files, and file lists of Drives
 /// that are no longer configured.
 /// </summary>
-internal sealed class Housekeeping(HoldfastConfig config, IStateDb state, FileSink? logFile, SyncRecords? records, ILog log, TimeProvider time)
+internal sealed class Housekeeping(HoldfastConfig config, IStateDb state, FileSink? logFile, SyncStateExport? records, ILog log, TimeProvider time)
 {
     private static readonly TimeSpan Every = TimeSpan.FromDays(1);
     private static readonly TimeSpan WatchedDetails = TimeSpan.FromDays(1);
@@ -34,7 +34,7 @@ internal sealed class Housekeeping(HoldfastConfig config, IStateDb state, FileSi
         if (records is not null && config.Jobs.Any(job => job.KindInfo.KeepsVersions))
         {
             await records.PruneAsync(now - config.LogKeep, cancellation);
-            foreach (var job in config.Jobs.Where(job => SyncRecords.Covers(config, job))) await records.RefreshAsync(job, cancellation);
+            foreach (var job in config.Jobs.Where(job => SyncStateExport.Covers(config, job))) await records.RefreshAsync(job, cancellation);
         }
     }, cancellation);
 

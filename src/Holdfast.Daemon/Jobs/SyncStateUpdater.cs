@@ -8,7 +8,7 @@ namespace Holdfast.Daemon.Jobs;
 /// Writes the status of the daemon to <c>sync_state.db</c>: <c>running</c>; <c>paused</c> or <c>stopped</c> when all backups are; and
 /// <c>stopped</c> when the daemon exits.
 /// </summary>
-internal sealed class SyncStateUpdater(HoldfastConfig config, SyncRecords? records, EventLog events, Func<string, JobSwitch> load)
+internal sealed class SyncStateUpdater(HoldfastConfig config, SyncStateExport? records, EventLog events, Func<string, JobSwitch> load)
 {
     private readonly string[] _backups = [.. config.Jobs.Where(job => job.KindInfo.KeepsVersions).Select(job => job.Name)];
 
@@ -26,7 +26,7 @@ internal sealed class SyncStateUpdater(HoldfastConfig config, SyncRecords? recor
         }
         finally
         {
-            records.Standing = SyncRecords.Stopped;
+            records.Standing = SyncStateExport.Stopped;
             await records.StandAsync(CancellationToken.None);
         }
     }

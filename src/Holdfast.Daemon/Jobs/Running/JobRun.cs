@@ -54,7 +54,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         var run = await (services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync());
         var hasSaved =
             order is { Job.Parts: 1, IsPlanOnly: false, Approved: null }
-            && SyncRecords.Covers(services.Config, order.Job);
+            && SyncStateExport.Covers(services.Config, order.Job);
         if (services.Options.Records is { } records && hasSaved && run.State != RunState.Waiting)
             await records.AfterAsync(order.Job, run.Id, cancellation);
         return run;

@@ -9,7 +9,7 @@ using Holdfast.State.Sqlite;
 namespace Holdfast.Daemon.Jobs;
 
 /// <summary>Updates <c>sync_state.db</c> after backups. It is for people only: backups continue if it is locked, damaged or deleted.</summary>
-public sealed class SyncRecords
+public sealed class SyncStateExport
 {
     private const int Chunk = 10_000;
     private readonly SyncStateDb _file;
@@ -17,7 +17,7 @@ public sealed class SyncRecords
     private readonly ILog _log;
     private readonly TimeProvider _time;
 
-    internal SyncRecords(SyncStateDb file, IStateDb state, ILog log, TimeProvider time) => (_file, _state, _log, _time) = (file, state, log, time);
+    internal SyncStateExport(SyncStateDb file, IStateDb state, ILog log, TimeProvider time) => (_file, _state, _log, _time) = (file, state, log, time);
 
     /// <summary>Whether a job is recorded. Jobs that write only to repositories are not: it would double their time.</summary>
     public static bool Covers(HoldfastConfig config, JobConfig job) =>
