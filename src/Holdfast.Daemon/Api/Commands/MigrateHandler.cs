@@ -33,7 +33,7 @@ internal static class MigrateHandler
         if (call.Option("to") is null && table.Disputed is { } disputed) throw new UsageException($"migrate: the backend uses {table.Backend}, but its compose file names {disputed}: choose one with --to PATH");
         var to = call.Option("to") ?? table.Expected ?? throw new UsageException("migrate: the directory of the data is not known: name it with --to PATH");
         if (services.Paths.Resolve(to).End is not { Kind: PathStepKind.Directory }) throw new UsageException($"migrate: {to} is not a directory: create it, or check whether its disk is mounted");
-        var migration = new DataMigration(facts, table, to, services.Paths);
+        var migration = new DataMigration(facts, table, await ListMergedAsync(services.Config.StateDirectory, cancellation), to, services.Paths);
         foreach (var directory in migration.Directories())
         {
             await call.Sink.OutputAsync($"{(isDry ? "Would merge" : "Merging")} {directory.From} into {directory.To}", cancellation);
@@ -91,6 +91,14 @@ internal static class MigrateHandler
         using var held = Lock(kept);
         await using var record = SqliteStateDb.Open(kept);
         return await record.Stores.ForgetAsync(directory, cancellation);
+    }
+
+    private static async Task<IReadOnlyList<string>> ListMergedAsync(string stateDirectory, CancellationToken cancellation)
+    {
+        var kept = Path.Combine(stateDirectory, RecordName);
+        if (!SqliteStateDb.Exists(kept)) return [];
+        await using var record = SqliteStateDb.OpenForReading(kept);
+        return [.. (await record.Stores.ListAsync(cancellation)).Select(store => store.Location)];
     }
 
     private static StateLock Lock(string place) => StateLock.TryAcquire(place, out _) ?? throw new JobException("migrate: another 'holdfast migrate' is running");

@@ -13,13 +13,14 @@ internal sealed record MergedDirectory(string From, string To);
 /// <summary>Which directories are merged, so that a platform has its data in one place, and what is to be done afterwards. Removes nothing.</summary>
 /// <param name="facts">What the platform's files and containers say.</param>
 /// <param name="table">The places that name its data.</param>
+/// <param name="mergedBefore">The directories of earlier merges. Environments wrote to them until they were recreated, and then nothing else names them.</param>
 /// <param name="to">The directory that shall hold the data.</param>
 /// <param name="paths">Follows paths to directories.</param>
-internal sealed class DataMigration(PlatformFacts facts, DataPathTable table, string to, IPathResolver paths)
+internal sealed class DataMigration(PlatformFacts facts, DataPathTable table, IReadOnlyList<string> mergedBefore, string to, IPathResolver paths)
 {
     private static readonly string[] Parts = ["shared", "users"];
     private readonly IReadOnlyList<string> _others =
-        [.. table.Others.Append(table.Expected).OfType<string>().Where(path => PlatformReader.Identity(paths, path) != PlatformReader.Identity(paths, to)).DistinctBy(path => PlatformReader.Identity(paths, path))];
+        [.. table.Others.Append(table.Expected).Concat(RootsOf(mergedBefore, paths)).OfType<string>().Where(path => PlatformReader.Identity(paths, path) != PlatformReader.Identity(paths, to)).DistinctBy(path => PlatformReader.Identity(paths, path))];
 
     /// <summary>The directories to merge.</summary>
     /// <exception cref="JobException">One lies inside the other.</exception>
@@ -54,6 +55,11 @@ internal sealed class DataMigration(PlatformFacts facts, DataPathTable table, st
 
     /// <summary>What uses another directory until somebody changes it, and what else lies there.</summary>
     public IEnumerable<DataPathRow> Remaining() => [.. Backend(), .. Environments(), .. _others.SelectMany(Left)];
+
+    private static IEnumerable<string?> RootsOf(IEnumerable<string> directories, IPathResolver paths) =>
+        from directory in directories.Order(StringComparer.Ordinal)
+        where Parts.Contains(Path.GetFileName(directory)) && paths.Resolve(directory).End is { Kind: PathStepKind.Directory }
+        select Path.GetDirectoryName(directory);
 
     private IEnumerable<DataPathRow> Backend()
     {

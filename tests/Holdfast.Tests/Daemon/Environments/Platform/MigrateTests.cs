@@ -82,6 +82,21 @@ public sealed class MigrateTests : IDisposable
     }
 
     [Fact]
+    public async Task Late_files_are_merged_although_nothing_names_their_directory_any_more()
+    {
+        Write("lab/production.env", $"HOST_DATA_PATH={In("opt")}\n");
+        Write("lab/compose.yml", Read("lab/compose.yml").Split("\nvolumes:")[0]);
+        await RunAsync(ExitCode.Done, "migrate");
+        Write("opt/users/bob_at_example_org/late.txt", "late");
+
+        await RunAsync(ExitCode.Done, "migrate");
+        Directory.Delete(In("opt"), recursive: true);
+
+        Assert.Equal("late", Read("lab/data/users/bob_at_example_org/late.txt"));
+        Assert.DoesNotContain(In("opt"), await RunAsync(ExitCode.Done, "migrate"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_place_can_be_chosen()
     {
         _directory.Make("new");
