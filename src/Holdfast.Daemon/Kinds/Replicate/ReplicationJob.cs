@@ -59,10 +59,16 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         endangered = [.. endangered.Where(tree => tree.State != "lost" || !noted.Contains(PathOf(tree)))];
         var tally = new Tally { Entries = trees.Length, Checks = trees.Length, Done = trees.Length - endangered.Length, Failed = endangered.Length };
         if (cluster.Problem is { } problem) return run with { State = RunState.Partial, Tally = tally, Message = problem };
-        if (endangered.Length == 0) return run with { State = RunState.Succeeded, Tally = tally };
+        if (endangered.Length == 0) return run with { State = RunState.Succeeded, Tally = tally, Message = DescribeCopying(trees) };
         var (files, bytes) = (endangered.Sum(tree => tree.FilesAtRisk), endangered.Sum(tree => tree.BytesAtRisk));
         return run with { State = RunState.Partial, Tally = tally, Message = $"{(files == 0 ? "an unknown number of files" : $"{HumanFormat.Of(files, "file")} ({HumanFormat.Bytes(bytes)})")} in {HumanFormat.Of(endangered.Length, "share")} have too few copies" };
     }
+
+    // They are at risk only after some time, but must not pass for safe until then.
+    private static string? DescribeCopying(IEnumerable<ClusterTreeRow> trees) =>
+        trees.Count(tree => tree.State == "copying") is > 0 and var count
+            ? $"not safe yet: {HumanFormat.Of(count, "share")} still being copied; see: holdfast cluster nodes"
+            : null;
 
     // Its copies have all that it last reported. Only the daemon may have stopped, while files go on changing.
     private IEnumerable<Finding> FindSilent(IEnumerable<ClusterTreeRow> trees, ClusterRow cluster) =>

@@ -72,6 +72,8 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromMinutes(minutes - 1));
         await ReportAsync();
         Assert.Equal([("games", "copying")], await StatesAsync());
+        await CheckAsync();
+        Assert.StartsWith("not safe yet: 1 share still being copied", _lastRun!.Message, StringComparison.Ordinal);
         _time.Advance(TimeSpan.FromMinutes(1));
         await ReportAsync();
         Assert.Equal([("games", "at_risk")], await StatesAsync());
