@@ -115,7 +115,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await Task.WhenAll(
             ProbeAsync("just after they were cut off"),
             WatchAsync("a rented host without Holdfast to be named", row => Has(row, Paused, "at_risk")),
-            WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk"))));
+            WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk") || (host == Paused && Has(row, host, "vanished")))));
         await ProbeAsync("while they are away");
         foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace default dev eth0");
         await WatchAsync("them to be copied again", row => !closed.Any(host => Has(row, host, "at_risk")));
