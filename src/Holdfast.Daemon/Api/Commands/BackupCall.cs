@@ -54,14 +54,40 @@ internal static class BackupCall
             var store = await call.Services.CheckedStores.OpenAsync(StoreLocation.Backup, writable: false, cancellation)
         )
             isIntact = await ReadAsync(call, store, cancellation);
-        // A comparison looks for its path at each of its two moments.
-        if (call.Request.Command != CommandNames.Diff)
-            call = await PastLinks.FollowAsync(
-                await WithSavedPathAsync(call, call.Option("at"), cancellation),
-                cancellation
-            );
-        var exit = await command(call with { LacksRecords = !isIntact }, cancellation);
+        call = call with { LacksRecords = !isIntact };
+        var exit = call.Request.Command switch
+        {
+            // A comparison looks for its path at each of its two moments.
+            CommandNames.Diff => await command(call, cancellation),
+            CommandNames.Restore when await SourcesBelow.FindAsync(call, cancellation) is { } sources =>
+                await sources.RestoreAsync(OfSavedPathAsync, call, cancellation),
+            _ => await OfSavedPathAsync(call, cancellation),
+        };
         return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
+
+        async Task<ExitCode> OfSavedPathAsync(CommandCall one, CancellationToken token) =>
+            await command(
+                await PastLinks.FollowAsync(await WithSavedPathAsync(one, one.Option("at"), token), token),
+                token
+            );
+    }
+
+    /// <summary>The path of a call, if it is an absolute one of the backup's machine; with the jobs and the wanted moment.</summary>
+    public static async Task<(
+        StorePath Name,
+        IReadOnlyList<RecordedCopy> Copies,
+        Moment? Moment
+    )?> FindMachinePathAsync(CommandCall call, string? wanted, CancellationToken cancellation)
+    {
+        if (!call.Has("backup") || call.Request.Args is not [['/', ..]] || call.Option("path-b64") is not null)
+            return null;
+        var (state, name) = (call.Services.State, call.Path());
+        if (name.Path.IsRoot)
+            return null;
+        var copies = await RecordedTree.CopiesAsync(state, name.Store, cancellation);
+        return copies.Count > 0 && wanted is { } text and not SnapshotNames.Last
+            ? (name, copies, await new SnapshotNames(state, name.Store).ParseAsync(text, cancellation))
+            : (name, copies, null);
     }
 
     /// <summary>The call with the name that a path of the backup's machine had at a time, or in a snapshot.</summary>
@@ -71,16 +97,9 @@ internal static class BackupCall
         CancellationToken cancellation
     )
     {
-        if (!call.Has("backup") || call.Request.Args is not [['/', ..] given] || call.Option("path-b64") is not null)
+        if (await FindMachinePathAsync(call, wanted, cancellation) is not var ((store, path), copies, moment))
             return call;
-        var (state, (store, path)) = (call.Services.State, call.Path());
-        if (path.IsRoot)
-            return call;
-        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
-        var moment =
-            copies.Count > 0 && wanted is { } text and not SnapshotNames.Last
-                ? await new SnapshotNames(state, store).ParseAsync(text, cancellation)
-                : (Moment?)null;
+        var (state, given) = (call.Services.State, call.Request.Args[0]);
         // Each job has its own sources. The newest one that has saved files there is taken.
         var found = new List<(SavedPart Part, TreePath Path, bool HasFiles, bool IsPart)>();
         foreach (var part in (await SavedTree.OpenAsync(state, store, copies, moment, cancellation)).Parts)
