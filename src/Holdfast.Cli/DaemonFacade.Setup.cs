@@ -144,12 +144,12 @@ internal sealed partial class DaemonFacade
                     $"{store.Facts.Location} has files that are not encrypted; nothing was changed. To continue them, pass --no-encrypt; to encrypt, choose an empty place"
                 );
             await StoreRecords.ReadSteadyAsync(services.State, context.Time, store, cancellation);
+            var contents = new BackupContents(services.State, store.Facts) { Folders = request.Folders };
+            var jobs = await contents.ListJobsAsync(cancellation);
             return request with
             {
-                Earlier = await new BackupContents(services.State, store.Facts)
-                {
-                    Folders = request.Folders,
-                }.ListJobsAsync(cancellation),
+                Earlier = jobs,
+                Restored = await contents.ListRestoredAsync(jobs, cancellation),
                 HasPlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
             };
         }

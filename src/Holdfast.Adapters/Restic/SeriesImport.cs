@@ -256,18 +256,20 @@ internal sealed class SeriesImport(
     }
 
     // A job continues its series as it would a catalog that it has read: by the same rules, and after a full run.
-    private ValueTask EndAsync(long last, CancellationToken cancellation)
+    private async ValueTask EndAsync(long last, CancellationToken cancellation)
     {
-        var own = Series.IsForeign(pair.Job) ? null : series.Snapshots.LastOrDefault()?.Own;
-        var header = own is null ? null : own.Header with { DestinationFileSystem = store.FileSystemId };
-        return state.Catalogs.EndReadingAsync(
+        var (header, isForeign) = (series.Snapshots.LastOrDefault()?.Own?.Header, Series.IsForeign(pair.Job));
+        await state.Catalogs.EndReadingAsync(
             pair,
             series.Id,
-            header,
+            header is null || isForeign ? null : header with { DestinationFileSystem = store.FileSystemId },
             last > 0 ? [new CatalogSegment(1, last, 1)] : [],
             isDamaged: false,
             cancellation
         );
+        // They bind no job here, but one that is set up to continue the series takes them.
+        if (isForeign && header?.Keep is { } rules)
+            await state.Catalogs.SetRulesAsync(pair, rules, inheritedAt: null, cancellation);
     }
 
     private async Task TakeQuestionsAsync(CancellationToken cancellation)

@@ -43,6 +43,9 @@ internal sealed class SeriesReader(
             var pair = known.GetValueOrDefault(series.Id);
             var name =
                 pair is null || Series.IsForeign(pair.Job) ? await NameAsync(series, pair, cancellation) : pair.Job;
+            // A job that continues it needs more than was read of it as another machine's.
+            if (pair is not null && Series.IsForeign(pair.Job) && !Series.IsForeign(name))
+                await state.Catalogs.ForgetPairAsync(pair, cancellation);
             if (pair is not null && pair.Job != name)
                 await state.Baselines.RenameAsync(pair, name, cancellation);
             foreach (var replaced in known.Where(one => one.Value.Job == name).ToList())

@@ -45,6 +45,12 @@ internal sealed class BackupCommand(GlobalOptions globals)
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> _host = new("--host")
+    {
+        Description = "The name of this machine in the repository, such as that of a machine which it replaces.",
+        HelpName = "NAME",
+    };
+
     private readonly Option<string[]> _excluded = new("--exclude")
     {
         Description = "Leave out what matches this name, path or pattern, also in later runs. Can be repeated.",
@@ -63,6 +69,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
             _plain,
             _keys,
             _password,
+            _host,
             _excluded,
             _dryRun,
         };
@@ -141,6 +148,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
                 : null,
             KeyFiles = keys,
             PasswordFile = password,
+            Host = parse.GetValue(_host),
             Excluded = parse.GetValue(_excluded) ?? [],
         };
     }

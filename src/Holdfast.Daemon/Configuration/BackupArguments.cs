@@ -16,11 +16,17 @@ internal sealed record BackupArguments(IReadOnlyList<string> Folders, string Des
     /// <summary>The file with the password of a repository in restic's format, absolute; null for plain files.</summary>
     public string? PasswordFile { get; init; }
 
+    /// <summary>The name of this machine in a repository; null for its own.</summary>
+    public string? Host { get; init; }
+
     /// <summary>Patterns to add to the <c>exclude</c> of the job.</summary>
     public IReadOnlyList<string> Excluded { get; init; } = [];
 
     /// <summary>The jobs of an earlier installation that the destination has records of, the latest first.</summary>
     public IReadOnlyList<FoundJob> Earlier { get; init; } = [];
+
+    /// <summary>The names of those jobs whose files are in the folders.</summary>
+    public IReadOnlyList<string> Restored { get; init; } = [];
 
     /// <summary>Whether the destination is encrypted already, without its names.</summary>
     public bool HasPlainNames { get; init; }

@@ -35,6 +35,21 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         return jobs;
     }
 
+    /// <summary>The names of those among some jobs whose files are in the folders, as after a restore.</summary>
+    public async Task<List<string>> ListRestoredAsync(List<FoundJob> jobs, CancellationToken cancellation)
+    {
+        var names = new List<string>();
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Uuid, cancellation))
+        {
+            if (
+                jobs.Find(one => one.Name == copy.Pair.Job) is { } job
+                && await new MovedSources(state, copy).AreInAsync(job.Sources, Folders, cancellation)
+            )
+                names.Add(job.Name);
+        }
+        return names;
+    }
+
     /// <summary>The snapshots that people choose from: the latest, those around mass changes, and one of each day.</summary>
     public async Task<List<StoredSnapshot>> ListSnapshotsAsync(CancellationToken cancellation)
     {

@@ -67,10 +67,13 @@ internal sealed partial class BackupSetup
         return name;
     }
 
+    private bool MayContinueHost(string store) =>
+        _present.FindStore(store)?.Repository?.Host is null && !_present.IsDestination(store);
+
     // Each machine has a history of its own in a repository, under its name.
     private void ContinueHost(string store, string host)
     {
-        if (_present.FindStore(store)?.Repository?.Host is not null || _present.IsDestination(store))
+        if (!MayContinueHost(store))
             throw new JobException(
                 $"the store '{store}' continues another machine than {host}; remove it and its jobs first"
             );

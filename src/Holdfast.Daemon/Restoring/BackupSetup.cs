@@ -1,8 +1,10 @@
+using System.Net;
 using Holdfast.Adapters.Programs;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -67,6 +69,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var name = job?.Name
             ?? AddJob(from, destination, earlier, known?.Repository is not null || request.PasswordFile is not null);
         var doubts = Exclude(name, request.Excluded);
+        SetHost(destination, request, earlier);
         var config = ConfigLoader.Load(sources with { Text = _text }).Required;
         // Anchors and variables of the environment can give the text another effect.
         if (
@@ -84,6 +87,29 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             Secrets = _secrets,
             Sheet = sheet,
         };
+    }
+
+    // A successor and a clone both have the files of another machine, and only one of them may continue its history.
+    private void SetHost(string store, BackupArguments request, FoundJob? earlier)
+    {
+        var repository = _present.FindStore(store)?.Repository;
+        if (request.Host is { } wanted && wanted != repository?.Host)
+        {
+            if (repository is null && request.PasswordFile is null)
+                throw new JobException("--host is for repositories in restic's format; add: --password-file FILE");
+            ContinueHost(store, wanted);
+        }
+        else if (
+            (request.Host ?? repository?.Host) is null
+            && request.Restored.Contains(earlier?.Name)
+            && Series.HostOf(earlier!.Name) is ['@', .. var host]
+            && MayContinueHost(store)
+        )
+            throw new JobException(
+                $"these folders have the files that {host} has saved there; nothing was changed. "
+                    + $"If this machine replaces it, add: --host {ShellWord.Of(host)}. "
+                    + $"For a history of its own, add: --host {ShellWord.Of(Dns.GetHostName())}"
+            );
     }
 
     // Returns the warnings about the patterns.
@@ -118,7 +144,17 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
 
     private FoundJob? FindEarlier(BackupArguments request)
     {
-        var jobs = request.Earlier.Where(job => job.Kind == "backup").ToList();
+        // In a repository, several machines can have jobs with the same folders.
+        var jobs = request
+            .Earlier.Where(job => job.Kind == "backup")
+            .OrderByDescending(job =>
+                (
+                    Series.HostOf(job.Name) == $"@{request.Host}",
+                    Series.HostOf(job.Name) is "",
+                    request.Restored.Contains(job.Name)
+                )
+            )
+            .ToList();
         return jobs.Find(HasAny) is { } same ? Moved(same) : jobs.Select(Moved).FirstOrDefault(HasAny);
 
         bool HasAny(FoundJob job) => job.Sources.Any(source => request.Folders.Any(folder => IsAt(source, folder)));

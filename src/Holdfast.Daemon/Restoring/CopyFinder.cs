@@ -49,7 +49,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             at is not { } time ? null
             : WantsLatest ? Moment.Latest
             : new Moment(time);
-        var own = new StorePath(store, path);
+        var (own, isInEarlierSeries) = (new StorePath(store, path), false);
         var places =
             from name in Names.Prepend(own).Distinct()
             from job in Copying(name.Store)
@@ -79,6 +79,8 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 continue;
             }
             var record = new PathRecord(records, pair, name.Path);
+            // A job that began anew on another machine has left its earlier snapshots in another series.
+            isInEarlierSeries |= await IsInOtherSeriesAsync(record, name.Store, moment, IsOfEarlierJob, cancellation);
             // A source around this one has only the empty directory if that is a mount point, or is left out.
             if (
                 name != own
@@ -90,7 +92,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             else if (await record.FindLastVersionAsync(cancellation) is { } until)
                 versions.Add(found with { At = DateTimeOffset.FromUnixTimeSeconds(until - 1) });
             else if (
-                await IsInOtherSeriesAsync(record, name.Store, cancellation)
+                await IsInOtherSeriesAsync(record, name.Store, null, IsBesideJob, cancellation)
                 || await IsLeftBehindAsync(record, cancellation)
                 || await IsOnAbsentDiskAsync(destination, name.Path, cancellation)
             )
@@ -118,6 +120,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         }
         var isSaved =
             versions.Count > 0
+            || isInEarlierSeries
             || await current
                 .ToAsyncEnumerable()
                 .AnyAsync(
@@ -376,19 +379,24 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     }
 
     // A repository can also have it among the deleted files of the source, in what restic saved of that, or in an earlier archive.
+    private static bool IsBesideJob(RecordedCopy series) =>
+        Series.IsForeign(series.Pair.Job) || JobKinds.Find(series.Kind) is { RemovesSource: true };
+
+    private static bool IsOfEarlierJob(RecordedCopy series) =>
+        series.Pair.Job is var name && Series.IsForeign(name) && Series.IsOfJob(name) && Series.HostOf(name) is "";
+
     private static async ValueTask<bool> IsInOtherSeriesAsync(
         PathRecord record,
         string store,
+        Moment? moment,
+        Predicate<RecordedCopy> counts,
         CancellationToken cancellation
     ) =>
         await (await record.Records.Versions.CopiesToAsync(record.Pair.DestinationUuid, cancellation))
             .ToAsyncEnumerable()
-            .Where(copy =>
-                copy.Source == store
-                && (Series.IsForeign(copy.Pair.Job) || JobKinds.Find(copy.Kind) is { RemovesSource: true })
-            )
+            .Where(copy => copy.Source == store && counts(copy))
             .AnyAsync(
-                (copy, token) => (record with { Pair = copy.Pair }).ReadAsync(null, token).AnyAsync(token),
+                (copy, token) => (record with { Pair = copy.Pair }).ReadAsync(moment, token).AnyAsync(token),
                 cancellation
             );
 

@@ -47,6 +47,19 @@ internal sealed class MovedSources(IStateDb state, RecordedCopy copy)
         );
     }
 
+    /// <summary>Whether some folders, as the places of sources, have most of their files.</summary>
+    public async Task<bool> AreInAsync(
+        IEnumerable<FoundSource> sources,
+        IReadOnlyList<string> folders,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<bool>();
+        foreach (var source in sources.Where(source => folders.Contains(source.Path)))
+            found.AddRange((await SampleAsync(source.Name, cancellation)).Select(file => file.IsIn(source.Path!)));
+        return 2 * found.Count(isThere => isThere) > found.Count;
+    }
+
     /// <summary>
     /// Whether a source was moved, with its files, to a directory that an earlier snapshot has as something else.
     /// </summary>
