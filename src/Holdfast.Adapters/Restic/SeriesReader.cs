@@ -260,6 +260,14 @@ internal sealed class SeriesReader(
                 "restic does not record what --exclude-file and --exclude-if-present left out; this job follows only its own filters",
                 "if you used these, add filters to the job; 'holdfast purge' removes a path that it has saved"
             );
+        if (earlier.Count > 0)
+            yield return new Finding(
+                Finding.ResticForget,
+                Severity.Info,
+                TreePath.Root,
+                "if 'restic forget' still runs on a schedule, it removes the snapshots of this job too",
+                "remove it from the schedule, or add: --group-by host,paths,tags --keep-tag holdfast"
+            );
 
         static bool IsIn(string path, IEnumerable<string> directories) =>
             directories.Any(directory => $"{path}/".StartsWith($"{directory.TrimEnd('/')}/", StringComparison.Ordinal));

@@ -518,6 +518,6 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                         : request.IsOfBackup ? ", and --everything restores deleted files"
                         : ", and a restore without --at includes deleted files"
                     )
-                : $"{request.Store}:{request.Path}: not found; use --at TIME for an earlier version"
+                : $"{request.Store}:{request.Path}: not found; use --at TIME for an earlier version, which 'holdfast versions' lists"
         );
 }

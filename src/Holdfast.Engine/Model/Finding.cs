@@ -51,6 +51,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of the finding that a job does not take over what restic excluded.</summary>
     public const string ResticExcludes = "restic-excludes";
 
+    /// <summary>Code of the note that a scheduled <c>restic forget</c> would remove the snapshots of a job.</summary>
+    public const string ResticForget = "restic-forget";
+
     /// <summary>Code of findings about what no job saves, such as a destination inside its source.</summary>
     public const string LeftOut = "left-out";
 

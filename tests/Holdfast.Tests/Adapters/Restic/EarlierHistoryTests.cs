@@ -710,6 +710,7 @@ public sealed class EarlierHistoryTests : IDisposable
 
         Assert.Matches("media/upload: restic has saved this file, but the rule '.*/media'", told);
         Assert.DoesNotContain("/proc", told, StringComparison.Ordinal);
+        Assert.Contains("--keep-tag holdfast", told, StringComparison.Ordinal);
     }
 
     [Fact]
