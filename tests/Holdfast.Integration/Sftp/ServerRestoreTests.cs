@@ -181,7 +181,11 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Shell.Run("chmod -R g+rX \"$1\"", _server.Root);
 
         _lab.Write("second", "shared");
-        (await _lab.RunAsync("run")).Ended(0);
+        // As the service does.
+        const string privately = "umask 077; exec \"$0\" run --config \"$1\" --state \"$2\"";
+        (
+            await _lab.StartAsync("sh", ["-c", privately, CliFixture.Executable, _lab.ConfigFile, _lab.StateDirectory])
+        ).Ended(0);
 
         Assert.Empty(Shell.Run("find \"$1\" ! -perm -040", _server.Root));
     }

@@ -89,7 +89,7 @@ public sealed partial class LocalStore : IObjectStore
                 )
             )
             {
-                GiveToOwner(written, top);
+                SetAccess(written, path, top, mode & Modes.O444);
                 ContentWriter.WriteAll(calls, written.Number, file.Content, 0, path);
                 SystemCallException.Check(calls.FSync(written.Number), "fsync", path);
                 written.CloseWritten(path);
@@ -128,13 +128,15 @@ public sealed partial class LocalStore : IObjectStore
             SystemCallException.Check(result, "mkdirat", path);
         SyncDirectory(parent, path);
         var made = _tree.Root.Open(path, OpenFlags.Directory);
-        GiveToOwner(made, top);
+        SetAccess(made, path, top, mode);
         return made;
     }
 
-    // What root adds to the repository of a user must not lock that user out. Some file systems have no owners.
-    private void GiveToOwner(Descriptor made, Entry top)
+    // Neither the umask nor root as the writer may lock out the users of a repository. Some file systems have no owners or modes.
+    private void SetAccess(Descriptor made, TreePath path, Entry top, int mode)
     {
+        if ((mode & Modes.O77) != 0)
+            _ = _tree.Calls.FChmod(made.Number, EntryStat.Of(_tree.Calls, made.Number, path, out _).Mode | mode);
         if (top.Uid != 0 && _tree.Calls.GetEuid() == 0)
             _ = _tree.Calls.FChownAt(made.Number, [], top.Uid, top.Gid, At.EmptyPath);
     }
