@@ -76,6 +76,7 @@ internal sealed class SyncSteps(
         if (pair is not null && request.Destination.GetCapability<IRepository>() is { } repository)
             await TrustRowsAsync(repository, pair, cancellation);
         request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };
+        request = request with { Scope = await UnreportedChanges.WidenAsync(state, request, pair, cancellation) };
         var scope = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
         if (request is { IsBackup: true, Claim: null })
             scope = BusyGitDirectories.WithReferences(scope);

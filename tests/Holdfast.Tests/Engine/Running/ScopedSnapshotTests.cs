@@ -125,7 +125,7 @@ public sealed class ScopedSnapshotTests
 
     [Theory]
     [InlineData("ln file work && echo new > work && rm work", 2000, Consistency.Watched)]
-    [InlineData("ln file work && echo new > work && rm work", 0, Consistency.Changing)]
+    [InlineData("ln file work && truncate -s 1M work && rm work", 0, Consistency.Changing)]
     [InlineData("true", 2000, Consistency.Watched)]
     [InlineData("true", 0, Consistency.Exact)]
     public async Task A_snapshot_of_reported_changes_is_exact_only_if_all_files_were_examined(
@@ -157,6 +157,25 @@ public sealed class ScopedSnapshotTests
         }
     }
 
+    [Fact]
+    public async Task A_small_file_that_was_written_through_a_removed_link_is_saved_with_the_reported_changes()
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "keep/file = old");
+        await lab.RunAsync();
+        Tools.Run(
+            "sh",
+            "-c",
+            "cd \"$0\" && ln keep/file work && printf newer > work && rm work",
+            lab.Source.Facts.Location
+        );
+        var scope = Scope.Of([new ScopeItem(TreePath.From("work"), false)]);
+
+        await lab.Engine.RunAsync(lab.Request() with { Scope = scope, IsBehind = () => false }, Cancellation);
+
+        Assert.Equal("newer", File.ReadAllText($"{lab.Destination.Facts.Location}/keep/file"));
+    }
+
     [Theory]
     [InlineData("chmod 600 outside", false)]
     [InlineData("setfacl -m u:1001:r outside", false)]
@@ -169,7 +188,7 @@ public sealed class ScopedSnapshotTests
     )
     {
         await using var lab = new EngineFixture(local: true);
-        await lab.BuildAsync(lab.Source, "linked mode=644 = old");
+        await lab.BuildAsync(lab.Source, $"linked mode=644 = {new string('x', 1_000_000)}");
         Tools.Run("ln", $"{lab.Source.Facts.Location}/linked", $"{lab.Root}/outside");
         var job = (await lab.RunAsync()).Job;
         Tools.Run("sh", "-c", $"cd \"$0\" && {command}", lab.Root);
