@@ -229,13 +229,16 @@ internal sealed class SeriesReader(
     private IEnumerable<Finding> FindDifferences(string job)
     {
         var own = options.Jobs.Where(one => one.Name == job).SelectMany(one => one.Directories.Values).ToList();
-        var earlier = _all.Where(series => IsOfThisHost(series) && series.Last is { Own: null, HasDeletedFiles: false })
+        var all = _all.Where(series => IsOfThisHost(series) && series.Last is { Own: null, HasDeletedFiles: false })
             .Select(series => series.Last)
-            .Where(last => last.Paths.Any(path => IsIn(path, own)) || own.Any(path => IsIn(path, last.Paths)))
             .ToList();
+        var earlier = all.FindAll(last =>
+            last.Paths.Any(path => IsIn(path, own)) || own.Any(path => IsIn(path, last.Paths))
+        );
         var saved = options.Jobs.SelectMany(one => one.Directories.Values);
         if (
-            earlier.SelectMany(last => last.Paths).Distinct().Where(path => !IsIn(path, saved)).ToList() is [_, ..] left
+            earlier.Count > 0
+            && all.SelectMany(last => last.Paths).Distinct().Where(path => !IsIn(path, saved)).ToList() is [_, ..] left
         )
             yield return new Finding(
                 "left-to-restic",

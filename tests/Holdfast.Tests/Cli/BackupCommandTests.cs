@@ -93,6 +93,23 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pattern_that_begins_with_the_name_of_the_only_source_is_named()
+    {
+        Write(
+            Config,
+            $"stores: {{ own: {{ kind: local, path: {At("home/photos")} }}, disk: {{ kind: local, path: {At("mnt")} }} }}\njobs: {{ save: {{ kind: backup, from: own, to: disk }} }}\n"
+        );
+
+        var (_, output, warned) = await RunAsync("backup", "photos", "disk", "--exclude", "photos/*/raw");
+
+        Assert.Contains(
+            "the source's own name is no part of its paths; write /*/raw",
+            output + warned,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_configuration_without_stores_gets_its_first_ones()
     {
         Write(Config, "timezone: UTC\n");

@@ -109,6 +109,7 @@ internal static class RestoreInPlaceHandler
             let pair = part.Copy.Pair
             where Series.IsOfOtherProgram(pair.Job) && !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
             let isNewer = restored.Exists(taken => taken.Found?.Snapshot.Time < part.Found!.Snapshot.Time)
+            where isNewer || !IsRestored(part.Copy)
             // With 'snapshot-host', the two programs have different names for one machine.
             where
                 Series.HostOf(pair.Job) == Series.HostOf(first.Job)
@@ -126,6 +127,11 @@ internal static class RestoreInPlaceHandler
             exit = isNewer || !Series.IsOfJob(first.Job) ? ExitCode.Failed : exit;
         }
         return exit;
+
+        bool IsRestored(RecordedCopy series) =>
+            Series.IsOfJob(first.Job)
+            && SeriesChoice.TopsOf(series) is [_, ..] tops
+            && tops.All(top => places.Exists(place => top == TreePath.FromAbsolute(place.Location)));
     }
 
     // Jobs have their own sources in a repository, and in a store of files if each source has a directory there.

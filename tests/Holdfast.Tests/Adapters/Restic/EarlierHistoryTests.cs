@@ -731,6 +731,32 @@ public sealed class EarlierHistoryTests : IDisposable
         Assert.Equal((UnixFileMode)0b110_110_100, File.GetUnixFileMode(Stage.Place("data/team/notes")));
     }
 
+    [Fact]
+    public async Task A_directory_that_only_restic_saves_is_named_by_the_first_run_and_by_a_restore_in_place()
+    {
+        await BeginAsync();
+        await BackUpAsync("2025-01-01", "data");
+        await BackUpAsync("2025-01-01", "two");
+
+        var first = await _repository.RunAsync("run");
+        var restored = await _repository.RunAsync(
+            "restore",
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--in-place"
+        );
+
+        Assert.Contains($"restic has also saved {Stage.Place("two")};", first, StringComparison.Ordinal);
+        Assert.Equal(
+            [Stage.Place("two")],
+            Regex
+                .Matches(restored, @"snapshots of restic:(\S+), which was not restored")
+                .Select(one => one.Groups[1].Value)
+        );
+    }
+
     private async Task EmptySavedDirectoryAsync(bool isOther)
     {
         await BeginAsync();
