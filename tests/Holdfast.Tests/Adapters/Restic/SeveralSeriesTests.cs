@@ -568,7 +568,7 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_later_snapshot_of_a_job_inside_of_restics_directory_is_named()
+    public async Task A_later_snapshot_of_a_job_inside_of_restics_directory_is_restored_and_the_rest_is_named()
     {
         Stage.Write("data/f", "old");
         await _repository.ResticAsync("init");
@@ -582,7 +582,8 @@ public sealed class SeveralSeriesTests : IDisposable
         );
 
         Assert.True(code == (int)ExitCode.Failed, told);
-        Assert.Contains("but 'backup' has saved later files", told, StringComparison.Ordinal);
+        Assert.Contains("has further parts of", told, StringComparison.Ordinal);
+        Assert.EndsWith("/data/f=newer", Assert.Single(Stage.Tree("back")), StringComparison.Ordinal);
     }
 
     [Theory]
