@@ -18,6 +18,9 @@ internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
     /// <summary>Whether it only adds what the job's source has lost: these are restic's snapshots of that directory.</summary>
     public bool AddsDeleted { get; init; }
 
+    /// <summary>Whether all that it adds was deleted, so that it says nothing about the entries of other parts.</summary>
+    public bool HasOnlyDeleted => AddsDeleted || Series.HasDeletedFiles(Copy.Pair.Job);
+
     /// <summary>Whether another job began to write to the store after the last run of this one.</summary>
     public bool IsFollowedBy(SavedPart other) =>
         other != this && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && other.Copy.First > Copy.Latest;
@@ -263,10 +266,10 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     // Its complete snapshot of the same source also has all that it selects.
     private async ValueTask<bool> IsOutdatedAsync(SavedEntry entry, CancellationToken cancellation)
     {
-        if (entry.Part.AddsDeleted || Series.HasDeletedFiles(entry.Part.Copy.Pair.Job))
+        if (entry.Part.HasOnlyDeleted)
             return await IsNameTakenAsync(entry, cancellation);
         var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
-        foreach (var later in parts.Where(part => !part.AddsDeleted && entry.Part.IsOlderThan(part)))
+        foreach (var later in parts.Where(part => !part.HasOnlyDeleted && entry.Part.IsOlderThan(part)))
         {
             if (
                 later.Found is { Snapshot: { IsComplete: true, IsDoubtful: false, IsReconstructed: false } snapshot }

@@ -388,6 +388,9 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         var tree = await SavedTree.OpenAsync(state, store, request.Of(Moment.Latest), cancellation);
         if (tree.Parts is not [{ Found.Snapshot: var last } newest, ..])
             return request;
+        // Deleted files are of no moment. At the time of their snapshot, the job may only have an earlier version left.
+        if (newest.HasOnlyDeleted && request is { IsExact: false, Updates: false })
+            return request with { At = null, Snapshot = null, WantsLatest = false };
         var latest = request.Of(new StoredSnapshot(newest.Copy, last).Moment);
         // A later time is that of a disk that is not connected. In a repository it may be of another source.
         return last.Time > request.At || store.IsRepository ? latest : latest with { At = request.At };
