@@ -55,6 +55,9 @@ internal static class Notes
     /// <summary>Since when a lock that looks stale by the clock of this machine is known to exist.</summary>
     public static string SeenOf(ObjectId held) => $"seen/{held}";
 
+    /// <summary>The numbers of the snapshots of a series that this machine last began to delete.</summary>
+    public static string ExpiredOf(string series) => $"expired/{series}";
+
     /// <summary>Whether the last run of a job had no room for all files.</summary>
     public static string FullOf(string job) => $"full/{job}";
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using System.Text;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
@@ -60,6 +61,14 @@ internal sealed class Repository(
     /// <summary>Notes a number.</summary>
     public void Note(string name, long value) =>
         index.Put(CachedKind.Note, Encoding.UTF8.GetBytes(name), BitConverter.GetBytes(value));
+
+    /// <summary>Some noted numbers; none if they were never noted.</summary>
+    public long[] NotedList(string name) =>
+        [.. MemoryMarshal.Cast<byte, long>(index.Get(CachedKind.Note, Encoding.UTF8.GetBytes(name)).AsSpan())];
+
+    /// <summary>Notes some numbers.</summary>
+    public void NoteList(string name, ReadOnlySpan<long> values) =>
+        index.Put(CachedKind.Note, Encoding.UTF8.GetBytes(name), MemoryMarshal.AsBytes(values));
 
     /// <summary>Whether a noted time is less than some days ago.</summary>
     public bool IsRecent(string name, int days = 1) => Now - Note(name) is >= 0 and var age && age < days * Notes.Day;

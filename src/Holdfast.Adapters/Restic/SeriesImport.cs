@@ -76,7 +76,8 @@ internal sealed class SeriesImport(
     /// <returns>What could not be read.</returns>
     public async Task<IReadOnlyList<Finding>> ApplyAsync(CancellationToken cancellation)
     {
-        if (_gone.Count > 0 && !Series.IsForeign(pair.Job))
+        var lost = _gone.ExceptBy(repository.NotedList(Notes.ExpiredOf(series.Id)), snapshot => snapshot.Number);
+        if (lost.Any() && !Series.IsForeign(pair.Job))
             repository.Note(Notes.LostSnapshots, repository.Now);
         if (!_beginsAnew)
         {

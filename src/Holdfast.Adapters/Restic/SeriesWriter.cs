@@ -129,8 +129,12 @@ internal sealed class SeriesWriter(
             .Where(two => keepsDeleted && expired.Contains(two.First.Own!.Number));
         if (files.Count > 0 && !await TryKeepDeletedAsync([.. withNext], cancellation))
             return;
+        var deleted = files.ConvertAll(file => file.Own!.Number);
+        // After an interruption, the record still has them.
+        if (deleted.Count > 0)
+            _repository.NoteList(Notes.ExpiredOf(series.Id), [.. deleted]);
         if (await open.Snapshots.DeleteAsync([.. series.Replaced, .. files], cancellation))
-            await state.Snapshots.ForgetAsync(pair, files.ConvertAll(file => file.Own!.Number), cancellation);
+            await state.Snapshots.ForgetAsync(pair, deleted, cancellation);
     }
 
     /// <summary>Removes paths from the snapshots that have them.</summary>

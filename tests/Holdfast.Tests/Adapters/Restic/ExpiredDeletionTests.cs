@@ -43,6 +43,23 @@ public sealed class ExpiredDeletionTests : IDisposable
         Assert.Equal(["doc=final", "index=6"], Stage.Tree("back"));
     }
 
+    [Fact]
+    public async Task Snapshots_that_the_job_deleted_just_before_it_was_killed_are_not_taken_for_lost()
+    {
+        for (var day = 0; day < 6; day++)
+        {
+            Stage.Write("data/index", $"{day}");
+            if (day > 0)
+                File.Copy(Stage.Place("state/state.db"), Stage.Place("before.db"), overwrite: true);
+            await Stage.DayAsync();
+        }
+        File.Copy(Stage.Place("before.db"), Stage.Place("state/state.db"), overwrite: true);
+
+        var told = await _repository.RunAsync("run");
+
+        Assert.DoesNotContain("lost-snapshots", told, StringComparison.Ordinal);
+    }
+
     private async Task DeleteAsync()
     {
         for (var day = 0; day < 7; day++)
