@@ -247,7 +247,14 @@ internal sealed class SeriesReader(
                 $"restic has also saved {string.Join(", ", left)}; no job saves all of that to this repository",
                 "add what you still need to the job; its earlier snapshots stay"
             );
-        if (earlier.SelectMany(last => last.Excludes).Distinct().ToList() is [_, ..] patterns)
+        var rules = options
+            .Jobs.Where(one => one.Name == job)
+            .SelectMany(one => one.Filters.Rules)
+            .Select(rule => rule.Text);
+        if (
+            earlier.SelectMany(last => last.Excludes).ExceptBy(rules, pattern => $"- {pattern}").ToList()
+            is [_, ..] patterns
+        )
             yield return new Finding(
                 Finding.ResticExcludes,
                 Severity.Warning,

@@ -42,4 +42,8 @@ public sealed record RepositoryJob(
     string Source,
     string? Directory,
     IReadOnlyDictionary<string, string> Directories
-);
+)
+{
+    /// <summary>Its filters.</summary>
+    public FilterSet Filters { get; init; } = FilterSet.Empty;
+}

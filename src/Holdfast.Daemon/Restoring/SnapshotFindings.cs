@@ -158,6 +158,27 @@ internal static class SnapshotFindings
                 ),
             ];
         }
+        // The job has nothing left from before the wanted time, but restic may have.
+        if (
+            time > moment.Time
+            && await new LaterSnapshots(state, tree, request.Path, DateTimeOffset.UnixEpoch).FindAsync(
+                state,
+                then.Select(one => one.Copy),
+                moment,
+                cancellation
+            )
+                is { Part.Found.Snapshot.Time: var before } earlier
+        )
+            return
+            [
+                new Finding(
+                    Note,
+                    Severity.Info,
+                    request.Path,
+                    $"restic has a snapshot from before that time, of {before:yyyy-MM-dd HH:mm:ss zzz}",
+                    $"to restore that, add: --at {earlier.Run}"
+                ),
+            ];
         var others = then.FindAll(one =>
             !Series.HasDeletedFiles(one.Copy.Pair.Job)
             && (

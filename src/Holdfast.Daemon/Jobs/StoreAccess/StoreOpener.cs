@@ -264,7 +264,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
             .. config.Jobs.Where(job => job.CopiesFiles && job.To.Contains(name))
                 .OrderBy(job => (job.Name != opener?.Name, job.From != opener?.From))
                 .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path,
-                    SourceList.StoresOf(job.From).Select(config.FindStore).Where(source => source?.Path is not null).ToDictionary(source => source!.Name, source => source!.Path!))),
+                    SourceList.StoresOf(job.From).Select(config.FindStore).Where(source => source?.Path is not null).ToDictionary(source => source!.Name, source => source!.Path!)) { Filters = job.Filters }),
         ],
         State = State,
         ReadsWithoutConfig = config.IsOfLocation,

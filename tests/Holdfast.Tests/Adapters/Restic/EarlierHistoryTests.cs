@@ -757,6 +757,34 @@ public sealed class EarlierHistoryTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task The_first_run_names_only_the_patterns_of_restic_that_the_job_lacks()
+    {
+        await BeginAsync();
+        await _repository.ResticAsync("backup", "--exclude", "cache", "--exclude", "*.tmp", Stage.Place("data"));
+        _repository.Configure("exclude: [cache]");
+
+        Assert.Contains("restic has left out *.tmp;", await _repository.RunAsync("run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_time_whose_snapshot_has_expired_names_the_one_that_restic_made_before()
+    {
+        await BeginAsync();
+        await BackUpAsync("2025-01-01", "data");
+        _repository.Configure("keep: { last: 1 }");
+        var wanted = Stage.Time.GetUtcNow().AddHours(1).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+        for (var day = 0; day < 5; day++)
+        {
+            Stage.Write("data/kept", $"{day}");
+            await Stage.DayAsync();
+        }
+
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--at", wanted, "--to", "./back");
+
+        Assert.Matches("restic has a snapshot from before that time, of 2025-01-01.*--at 20250101", told);
+    }
+
     private async Task EmptySavedDirectoryAsync(bool isOther)
     {
         await BeginAsync();
