@@ -108,8 +108,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                     : null,
                 DetectsRenames = true,
                 HasCatalog = true,
-                // The format of a repository has no place for them.
-                Settings = destination.GetCapability<IRepository>() is null ? CarriedSettings.Of(config, job, run.Started) : null,
+                Settings = CarriedSettings.Of(config, job, run.Started),
                 KeepsVersions = job.KindInfo.KeepsVersions,
                 MissesTrusted = job.KindInfo.KeepsVersions && source?.GetCapability<IRemoteStore>() is null && !HostAbilities.SeesTrustedAttributes,
                 ExpiresDeleted = job.KindInfo.KeepsVersions && job.Keep.Deleted is not null,

@@ -63,7 +63,8 @@ public sealed class SuccessorTests : IDisposable
         await _repository.RunAsync("restore", Stage.Place("srv/share/contract"));
 
         Assert.Contains("If this machine replaces it, add: --host old", told, StringComparison.Ordinal);
-        Assert.Contains(Rules, File.ReadAllText(Stage.Place("holdfast.yaml")), StringComparison.Ordinal);
+        Assert.Contains(Rules, Stage.Read("holdfast.yaml"), StringComparison.Ordinal);
+        Assert.Matches(@"exclude-if-present: \[""?\.nobackup", Stage.Read("holdfast.yaml"));
         Assert.Equal(["contract=second", "ledger=third"], Stage.Tree("srv/share"));
     }
 
@@ -134,7 +135,7 @@ public sealed class SuccessorTests : IDisposable
             "holdfast.yaml",
             $$"""
             stores:
-              share: { kind: local, path: srv/share }
+              share: { kind: local, path: srv/share, exclude-if-present: [.nobackup] }
               home: { kind: local, path: srv/home }
               one: { kind: local, path: one, format: restic, password: "file:password", snapshot-host: {{host}} }
             jobs:
