@@ -8,6 +8,11 @@ namespace Holdfast.Adapters.Stores.Local;
 /// <content>Files in the format of another program.</content>
 public sealed partial class LocalStore : IObjectStore
 {
+    // Null unless the store is used as a repository.
+    private ObjectFolders? _folders;
+
+    private ObjectFolders Folders => LazyInitializer.EnsureInitialized(ref _folders, () => new ObjectFolders(_tree));
+
     ValueTask<IReadOnlyList<StoredObject>> IObjectStore.ListObjectsAsync(
         TreePath folder,
         CancellationToken cancellation
@@ -35,7 +40,7 @@ public sealed partial class LocalStore : IObjectStore
 
     private List<StoredObject> ListObjects(TreePath folder)
     {
-        var (found, number) = (new List<StoredObject>(), _tree.Root.TryOpen(folder, OpenFlags.Directory));
+        var (found, number) = (new List<StoredObject>(), Folders.TryOpen(folder, OpenFlags.Directory));
         if (number == -Errno.ENOENT)
             return found;
         using var directory = new Descriptor(_tree.Calls, SystemCallException.Check(number, "openat2", folder));
@@ -54,7 +59,7 @@ public sealed partial class LocalStore : IObjectStore
 
     private int ReadObject(TreePath path, long offset, Span<byte> buffer)
     {
-        using var file = _tree.Root.Open(path, OpenFlags.ReadOnly | OpenFlags.NonBlocking);
+        using var file = Folders.Open(path, OpenFlags.ReadOnly | OpenFlags.NonBlocking);
         var length = 0;
         for (var read = -1; read != 0 && length < buffer.Length; length += read)
             read = SystemCallException.Check(
@@ -120,14 +125,14 @@ public sealed partial class LocalStore : IObjectStore
 
     private Descriptor MakeDirectories(TreePath path, Entry top, int mode)
     {
-        var number = _tree.Root.TryOpen(path, OpenFlags.Directory);
+        var number = Folders.TryOpen(path, OpenFlags.Directory);
         if (number != -Errno.ENOENT || path.IsRoot)
             return new Descriptor(_tree.Calls, SystemCallException.Check(number, "openat2", path));
         using var parent = MakeDirectories(path.Parent, top, mode);
         if (_tree.Calls.MkdirAt(parent.Number, path.Name, mode) is not -Errno.EEXIST and var result)
             SystemCallException.Check(result, "mkdirat", path);
         SyncDirectory(parent, path);
-        var made = _tree.Root.Open(path, OpenFlags.Directory);
+        var made = Folders.Open(path, OpenFlags.Directory);
         SetAccess(made, path, top, mode);
         return made;
     }
@@ -143,7 +148,7 @@ public sealed partial class LocalStore : IObjectStore
 
     private bool DeleteObject(TreePath path)
     {
-        var number = _tree.Root.TryOpen(path.Parent, OpenFlags.Directory);
+        var number = Folders.TryOpen(path.Parent, OpenFlags.Directory);
         if (number == -Errno.ENOENT)
             return false;
         using var directory = new Descriptor(_tree.Calls, SystemCallException.Check(number, "openat2", path));

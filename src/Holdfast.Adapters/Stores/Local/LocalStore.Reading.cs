@@ -137,7 +137,7 @@ public sealed partial class LocalStore
     /// <inheritdoc/>
     public ValueTask<Capacity> CapacityAsync(CancellationToken cancellation) => ValueTask.FromResult(Do(TreePath.Root, () =>
     {
-        SystemCallException.Check(_tree.Calls.FStatFs(_tree.Root.Number, out var stat), "fstatfs", TreePath.Root);
+        SystemCallException.Check(_tree.Calls.FStatFs(_folders?.OfPacks() ?? _tree.Root.Number, out var stat), "fstatfs", TreePath.Root);
         // On ext2, ext3 and ext4, each file has its own uncompressed blocks. Other file systems inside the tree are not included.
         var holdsAll = stat.Type == StatFs.Ext && _tree.Root.Mounts == MountRule.Skip;
         // Which of them gets how much is not known here, so only what fits on none of them is refused in advance.

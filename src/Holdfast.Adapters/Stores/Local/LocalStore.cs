@@ -141,6 +141,7 @@ public sealed partial class LocalStore
     public ValueTask DisposeAsync()
     {
         _areas.Dispose();
+        _folders?.Dispose();
         _tree.Dispose();
         return ValueTask.CompletedTask;
     }
