@@ -36,6 +36,9 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     private const string Unlisted = "NOT EXISTS (SELECT 1 FROM listed WHERE pack = number)";
 
+    // If two connections switch a new database to WAL at once, SQLite fails one of them without waiting.
+    private static readonly Lock Connecting = new();
+
     private readonly Lock _gate = new();
     private readonly Connection _connection;
     private readonly string _path;
@@ -313,6 +316,7 @@ public sealed class RepositoryIndex : IRepositoryIndex
 
     private static Connection Connect(string path)
     {
+        using var turn = Connecting.EnterScope();
         try
         {
             if (TryConnect(path) is { } connection)

@@ -48,6 +48,35 @@ public sealed class RepositoryIndexTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Threads_that_create_it_at_the_same_moment_get_the_same_one()
+    {
+        for (var round = 0; round < 30; round++)
+        {
+            using var start = new Barrier(4);
+            var id = ObjectId.Of(BitConverter.GetBytes(round));
+            var threads = Enumerable
+                .Range(0, 4)
+                .Select(_ =>
+                    Task.Factory.StartNew(
+                        Read,
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                );
+
+            Assert.Single((await Task.WhenAll(threads)).Distinct());
+
+            long Read()
+            {
+                start.SignalAndWait();
+                using var index = RepositoryIndex.Open(Path.Combine(_directory.Path, "state"), id, mayCreate: true);
+                return index.Generation;
+            }
+        }
+    }
+
     private RepositoryIndex Open() =>
         RepositoryIndex.Open(Path.Combine(_directory.Path, "state"), default, mayCreate: true);
 }
