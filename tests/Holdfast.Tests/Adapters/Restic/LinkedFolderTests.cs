@@ -1,5 +1,4 @@
 using Holdfast.Contracts;
-using Holdfast.TestKit;
 using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Cli;
 
