@@ -10,6 +10,8 @@ namespace Holdfast.Adapters.Files;
 internal sealed class DescriptorReopener : IDisposable
 {
     private const uint ProcMagic = 0x9fa0;
+    private const int LeaseWaits = 500;
+    private const int LeaseWaitMilliseconds = 10;
     private readonly ISystemCalls _calls;
     private readonly Descriptor _descriptors;
 
@@ -29,21 +31,37 @@ internal sealed class DescriptorReopener : IDisposable
         throw Missing();
     }
 
-    /// <summary>Opens a held regular file without moving its access time where we may, and without waiting for anybody.</summary>
+    /// <summary>Opens a held regular file without moving its access time where we may. It waits some seconds for the holder of a lease, such as Samba.</summary>
     /// <exception cref="SystemCallException">It cannot be opened.</exception>
-    public Descriptor Read(Descriptor held, TreePath path)
+    public Descriptor Read(Descriptor held, TreePath path) => Read(held, path, out _);
+
+    /// <summary>The same, and tells whether there was a lease. Its holder may have written to the file before giving it up.</summary>
+    /// <exception cref="SystemCallException">It cannot be opened.</exception>
+    public Descriptor Read(Descriptor held, TreePath path, out bool wasLeased)
+    {
+        var number = TryRead(held);
+        wasLeased = number == -Errno.EAGAIN;
+        // The first attempt has asked the holder to give the lease up.
+        for (var waits = 0; number == -Errno.EAGAIN && waits < LeaseWaits; waits++)
+        {
+            _ = _calls.Poll([], LeaseWaitMilliseconds);
+            number = TryRead(held);
+        }
+        return new Descriptor(_calls, SystemCallException.Check(number, "openat2", path));
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _descriptors.Dispose();
+
+    private int TryRead(Descriptor held)
     {
         const ulong Flags = OpenFlags.ReadOnly | OpenFlags.NonBlocking | OpenFlags.NoTerminal | OpenFlags.CloseOnExec;
         Span<byte> name = stackalloc byte[11];
         Utf8Formatter.TryFormat(held.Number, name, out var length);
         var number = _calls.OpenAt2(_descriptors.Number, name[..length], new OpenHow { Flags = Flags | OpenFlags.NoAccessTime });
         // Only a file's owner, or whoever may act as such, may leave its access time alone.
-        if (number == -Errno.EPERM) number = _calls.OpenAt2(_descriptors.Number, name[..length], new OpenHow { Flags = Flags });
-        return new Descriptor(_calls, SystemCallException.Check(number, "openat2", path));
+        return number == -Errno.EPERM ? _calls.OpenAt2(_descriptors.Number, name[..length], new OpenHow { Flags = Flags }) : number;
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _descriptors.Dispose();
 
     private static PlatformNotSupportedException Missing() =>
         new("/proc is not mounted, or a sandbox hides it; Holdfast needs it to open files without opening devices. "

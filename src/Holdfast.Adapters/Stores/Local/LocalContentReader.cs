@@ -53,9 +53,10 @@ internal sealed class LocalContentReader : IPartReader
         var entry = EntryStat.Of(tree.Calls, held.Number, expected.Path, out var stat);
         // Opening a device or a FIFO has side effects, so the type is checked first.
         if (!entry.IsFile) throw tree.Changed(expected.Path, EntryIdentity.Difference(expected, entry));
-        var file = tree.DescriptorReopener.Read(held, expected.Path);
+        var file = tree.DescriptorReopener.Read(held, expected.Path, out var wasLeased);
         try
         {
+            if (wasLeased) entry = EntryStat.Of(tree.Calls, file.Number, expected.Path, out stat);
             if (fromMedium) DropCache(tree, file, expected.Path);
             else
             {
