@@ -36,6 +36,9 @@ public sealed class CaptureSite : IDisposable
     /// <summary>The directory of the copy.</summary>
     public int Staging { get; private set; }
 
+    /// <summary>The log of a database of root's, if this process can no longer open it. Its files can then only be set aside.</summary>
+    public int? PrivateLog { get; private set; }
+
     /// <summary>Holds everything, and becomes the owner where we may be somebody else.</summary>
     /// <exception cref="CaptureException">It is not the file that was seen, or it is not to be trusted.</exception>
     public static CaptureSite Open(CaptureRequest request)
@@ -208,17 +211,33 @@ public sealed class CaptureSite : IDisposable
         }
         var staging = Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.Staging), MountRule.Skip));
         Staging = staging.Number;
+        var log = FindReader(stat, above) is { User: Nobody } ? HoldLogLike(stat) : null;
         Become(stat, above);
-        foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]]) CheckReadable(suffix);
+        PrivateLog = log is not null && IsDenied(DatabaseFiles.Log) ? log : null;
+        if (PrivateLog is null) CheckReadable([.. DatabaseFiles.Log]);
+        CheckReadable([.. DatabaseFiles.Journal]);
+    }
+
+    // SQLite gives a log the owner and mode of its database. Who may read the copy may then read the log too.
+    private int? HoldLogLike(in StatX database)
+    {
+        if (OpenBeside(Encoding.ASCII.GetString(DatabaseFiles.Log)) is not (>= 0 and var number)) return null;
+        _ = EntryStat.Of(Calls, number, TreePath.Root, out var log);
+        return (log.Uid, log.Gid, log.Mode, log.Links) == (database.Uid, database.Gid, database.Mode, 1) && (log.Mode & Modes.O77) == 0 ? number : null;
+    }
+
+    private bool IsDenied(ReadOnlySpan<byte> suffix)
+    {
+        var number = Calls.OpenAt2(Directory, [.. Name.Span, .. suffix], new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec });
+        if (number >= 0) new Descriptor(Calls, number).Dispose();
+        return number == -Errno.EACCES;
     }
 
     // With more rights, a planted file would be read.
     private void CheckReadable(byte[] suffix)
     {
-        var number = Calls.OpenAt2(Directory, [.. Name.Span, .. suffix], new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec });
-        if (number >= 0) new Descriptor(Calls, number).Dispose();
-        else if (number == -Errno.EACCES && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
-            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; give that file to the user of the database");
+        if (IsDenied(suffix) && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
+            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; give that file to the user of the database, or for one of root's, let only root write to its directory");
     }
 
     private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode, bool isClosed = false)

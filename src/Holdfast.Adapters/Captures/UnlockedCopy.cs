@@ -167,7 +167,7 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
         _block[..Check(calls.PRead(file, _block.AsSpan(0, length), offset), "pread")];
 
     // Null if it does not exist.
-    private Descriptor? OpenBeside(ReadOnlySpan<byte> suffix)
+    private SideFile? OpenBeside(ReadOnlySpan<byte> suffix)
     {
         var how = new OpenHow
         {
@@ -176,10 +176,24 @@ internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action 
         var number = calls.OpenAt2(site.Directory, [.. site.Name.Span, .. suffix], how);
         if (EntryStat.IsNothing(number))
             return null;
+        if (number == -Errno.EACCES && suffix.SequenceEqual(DatabaseFiles.Log) && site.PrivateLog is { } held)
+            return IsNamed(held, suffix)
+                ? new SideFile(held, null)
+                : throw new CaptureException(CaptureFault.Changed, "its log was replaced by another file");
         var file = new Descriptor(calls, Check(number, "openat2"));
         if (EntryStat.Of(calls, file.Number, TreePath.Root, out _) is { IsFile: true, Links: 0 or 1 })
-            return file;
+            return new SideFile(file.Number, file);
         file.Dispose();
         throw new CaptureException(CaptureFault.Refused, "the journal beside it is not a file with a single name");
+    }
+
+    private bool IsNamed(int file, ReadOnlySpan<byte> suffix) =>
+        calls.StatX(site.Directory, [.. site.Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var named)
+            >= 0
+        && named.Inode == EntryStat.Of(calls, file, TreePath.Root, out _).Inode;
+
+    private sealed record SideFile(int Number, Descriptor? Own) : IDisposable
+    {
+        public void Dispose() => Own?.Dispose();
     }
 }

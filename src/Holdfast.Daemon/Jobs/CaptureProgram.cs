@@ -61,6 +61,7 @@ public static class CaptureProgram
             });
             var taker = new SnapshotTaker(place, time, Beat) { IsUnchecked = request.Place.IsUnchecked };
             bool TryRead(bool locks) => TryReadHeld(request, site, place, taker, locks, output, order, Beat);
+            if (site.PrivateLog is not null) return TryRecover(request, site, taker, time, Beat);
             // With a lock, an application that closes the database skips its checkpoint. So that way comes last.
             if (site.HasLogFormat())
             {

@@ -99,6 +99,26 @@ public sealed class PlantedFileTests
         Assert.Equal(isRead, File.Exists(lab.Copy("bank.db")));
     }
 
+    [Theory]
+    [InlineData("true", true)]
+    [InlineData("chmod 400 \"$1-wal\"", false)]
+    [InlineData("ln \"$1-wal\" \"$1.second\"", false)]
+    public async Task Roots_private_log_in_a_shared_directory_is_copied_only_if_it_is_like_its_database(string change, bool isRead)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root has databases of root");
+        using var lab = new CliFixture(", max-overwrite: none");
+        using var bank = Bank.Make(lab.Source("bank.db"), "wal");
+        using var holder = await HoldAsync(lab.Source("bank.db"));
+        Shell.Run("chmod 1777 \"$1\"; chmod 600 \"$1\"/bank.db*", lab.Source(""));
+        Shell.Run(change, lab.Source("bank.db"));
+
+        (await lab.RunAsync("run", "mirror")).Ended(isRead ? 0 : 1);
+
+        Assert.Equal(isRead, File.Exists(lab.Copy("bank.db")));
+        if (isRead)
+            Assert.Contains("held", Shell.Run("sqlite3 \"file:$1?immutable=1\" 'SELECT * FROM book'", lab.Copy("bank.db")), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_directory_that_is_swapped_all_the_time_never_leads_elsewhere()
     {
