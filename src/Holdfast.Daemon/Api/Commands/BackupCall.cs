@@ -31,10 +31,10 @@ internal static class BackupCall
             }
             catch (RestoreException e)
             {
-                if (
-                    (await FindCopiesAsync(call, cancellation) ?? await FindOtherHostsAsync(call, cancellation)) is
-                    { } advice
-                )
+                var advice = await FindCopiesAsync(call, cancellation)
+                    ?? await FindOtherHostsAsync(call, cancellation)
+                    ?? await FindAbsolutePathsAsync(call, cancellation);
+                if (advice is not null)
                     throw new RestoreException($"{e.Message}. {advice}");
                 throw;
             }
@@ -188,6 +188,21 @@ internal static class BackupCall
             }
         }
         return null;
+    }
+
+    // A job's paths begin at its sources, and those of restic at the root of the machine.
+    private static async Task<string?> FindAbsolutePathsAsync(CommandCall call, CancellationToken cancellation)
+    {
+        if (!call.Has("backup") || call.Request.Args is not [[not '/', ..]])
+            return null;
+        var (store, path) = call.Path();
+        var paths = (await RecordedTree.CopiesAsync(call.Services.State, store, cancellation))
+            .SelectMany(SeriesChoice.TopsOf)
+            .Where(top => !path.IsRoot && top.Name.SequenceEqual(path.Top))
+            .Select(top => $"/{path.Rebase(TreePath.Root, top.Parent)}")
+            .Distinct()
+            .ToList();
+        return paths.Count == 0 ? null : $"In the snapshots that restic made, its path is {string.Join(" or ", paths)}";
     }
 
     /// <summary>Reads the catalog of the backup into the temporary state, and returns whether that is intact.</summary>

@@ -52,6 +52,19 @@ public sealed class SuccessorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_path_of_the_job_at_a_time_of_restic_is_answered_with_its_absolute_one()
+    {
+        await LoseMachineAsync();
+        string[] earlier = [.. Backup, "--at", "2025-01-02", "--to", "./back"];
+
+        var told = await Stage.RunAsync(ExitCode.Usage, ["restore", "share", .. earlier]);
+        await _repository.RunAsync(["restore", Stage.Place("srv/share"), .. earlier]);
+
+        Assert.Contains($"its path is {Stage.Place("srv/share")}", told, StringComparison.Ordinal);
+        Assert.Equal(["contract=first"], Stage.Tree("back/share"));
+    }
+
+    [Fact]
     public async Task Folders_with_the_files_of_that_machine_continue_its_history_and_rules()
     {
         await LoseMachineAsync();
