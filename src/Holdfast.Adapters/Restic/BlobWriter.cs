@@ -23,7 +23,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     private const int MaxUploads = 2;
 
     // An upload that breaks begins again, so on a slow connection packs are smaller.
-    private static readonly TimeSpan UploadTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan UploadTime = TimeSpan.FromSeconds(8);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Blob> _unindexed = [];
@@ -36,7 +36,10 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
 
     // Two uploads would only share a slow connection, and each would need it to last twice as long.
     private volatile bool _isSlow = repository.Files.IsRemote;
-    private volatile int _packSize = repository.Files.IsRemote ? SmallestPack : PackSize;
+    private volatile int _sizeBySpeed = repository.Files.IsRemote ? SmallestPack : PackSize;
+
+    // Half of the last pack whose upload broke. It grows again while uploads succeed.
+    private volatile int _sizeByBreaks = PackSize;
 
     /// <summary>The size of the next packs on a server, after one took some time.</summary>
     public static int SizeAfter(int length, TimeSpan took) =>
@@ -116,7 +119,8 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
             var most = blob.Blob.IsTree ? TreePackSize : PackSize;
             var pack = _open[kind] ??= new OpenPack(_buffers.TryPop(out var unused) ? unused : [], most);
             pack.Add(blob, stored);
-            if (pack.Length >= Math.Min(_packSize, most) || pack.Blobs.Count >= PackFormat.MaxBlobs)
+            var size = Math.Min(most, Math.Min(_sizeBySpeed, _sizeByBreaks));
+            if (pack.Length >= size || pack.Blobs.Count >= PackFormat.MaxBlobs)
                 Seal(kind);
             return null;
         }
@@ -159,21 +163,20 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         catch (StoreException e)
             when (e.Fault == StoreFault.Transient && pack is { Blobs.Count: > 1, Length: > SmallestSplit })
         {
-            (_packSize, _isSlow, _sinceSplit) = (pack.Length / 2, true, 0);
+            (_sizeByBreaks, _isSlow, _sinceSplit) = (pack.Length / 2, true, 0);
             foreach (var half in pack.Blobs.Chunk((pack.Blobs.Count + 1) / 2))
                 await WriteAsync(pack.With(half), isBulk);
             return;
         }
-        if (repository.Files.IsRemote)
-            Adapt(pack.Length, repository.Time.GetElapsedTime(began));
+        Adapt(pack.Length, repository.Time.GetElapsedTime(began));
     }
 
     private void Adapt(int length, TimeSpan took)
     {
-        if (length >= SmallestPack && _packSize >= SmallestPack)
-            (_packSize, _isSlow) = (SizeAfter(length, took), took * SmallestPack / length > 2 * UploadTime);
-        else if (_packSize < SmallestPack && Interlocked.Increment(ref _sinceSplit) % PacksBeforeGrowth == 0)
-            _packSize *= 2;
+        if (repository.Files.IsRemote && length >= SmallestPack)
+            (_sizeBySpeed, _isSlow) = (SizeAfter(length, took), took * SmallestPack / length > UploadTime / 2);
+        if (_sizeByBreaks < PackSize && Interlocked.Increment(ref _sinceSplit) % PacksBeforeGrowth == 0)
+            _sizeByBreaks *= 2;
     }
 
     private sealed class OpenPack(byte[] bytes, int most)

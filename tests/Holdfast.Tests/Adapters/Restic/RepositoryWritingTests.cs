@@ -9,8 +9,8 @@ public sealed class RepositoryWritingTests
 {
     [Theory]
     [InlineData(0.0, 24)]
-    [InlineData(0.1, 24)]
-    [InlineData(1.0, 8)]
+    [InlineData(1.0, 24)]
+    [InlineData(4.0, 8)]
     [InlineData(60.0, 4)]
     public void Packs_follow_the_speed_of_the_connection(double seconds, int mebibytes) =>
         Assert.Equal(mebibytes << 20, BlobWriter.SizeAfter(4 << 20, TimeSpan.FromSeconds(seconds)));

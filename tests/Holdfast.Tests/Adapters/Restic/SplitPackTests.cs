@@ -16,17 +16,19 @@ public sealed class SplitPackTests : IDisposable
 
     public void Dispose() => _state.Dispose();
 
-    [Fact]
-    public async Task Packs_that_outlast_each_connection_arrive_in_halves()
+    [Theory]
+    [InlineData(1, 12)]
+    [InlineData(7, 160)]
+    public async Task Packs_that_outlast_each_connection_arrive_in_halves(int longest, int mebibytes)
     {
         await using var server = await new SftpFixture().OpenAsync();
-        var line = new ShortConnections(server, 1 << 20);
+        var line = new ShortConnections(server, longest << 20);
         var (files, id) = (new RepositoryFiles("nas", line, parallel: 4), ObjectId.Of("repository"u8));
         var opener = new RepositoryOpener(files, [.. "a password of at least 32 characters"u8]);
         var (key, config) = await opener.CreateAsync(server, id, DateTimeOffset.UtcNow, Cancellation);
         var index = RepositoryIndex.Open(_state.Path, id, mayCreate: true);
         await using var open = new OpenRepository(new Repository(files, key, config, index, TimeProvider.System));
-        var content = new byte[12 << 20];
+        var content = new byte[mebibytes << 20];
         new Random(1).NextBytes(content);
         var pieces = content.Chunk(100_000).ToList();
 
