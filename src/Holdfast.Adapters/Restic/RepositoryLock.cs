@@ -14,6 +14,7 @@ namespace Holdfast.Adapters.Restic;
 /// </summary>
 internal sealed class RepositoryLock : IAsyncDisposable
 {
+    private const string Remedy = "The lock may be restic's; if that was killed, run 'restic unlock'";
     private static readonly TimeSpan Renewal = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Stale = TimeSpan.FromMinutes(30);
 
@@ -212,7 +213,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
                     await TryDeleteAsync(file.Id);
             }
             else if (_isExclusive || holder.IsExclusive)
-                return new ForeignLock(holder.Host, staleAt);
+                return new ForeignLock(holder.Host, staleAt, Remedy);
         }
         return null;
     }

@@ -68,6 +68,7 @@ internal sealed class RepositoryStore
             MarkerIsNew = id is null && _isWritable,
             MissingMount = id is null && _isWritable ? inner.Facts.MissingMount : null,
             IsRepository = true,
+            WritersDifferBy = "'snapshot-host'",
             HasOnlyFiles = false,
             HasTrustedCatalogs = true,
         };
@@ -83,6 +84,8 @@ internal sealed class RepositoryStore
     public (int Operations, TimeSpan Age)? Batch => (10_000, TimeSpan.FromMinutes(1));
 
     public bool AreIndependent => true;
+
+    public ForeignLock? ForeignLock => _history.ForeignLock;
 
     /// <summary>Opens the repository in a store. An empty place becomes one when it is locked.</summary>
     /// <exception cref="StoreException">The password is wrong, or the repository is damaged or too new.</exception>

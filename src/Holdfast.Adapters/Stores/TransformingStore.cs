@@ -71,6 +71,8 @@ internal abstract class TransformingStore(IStore inner) : IStore, ILockingStore
 
     public abstract ValueTask DeleteAsync(Entry expected, CancellationToken cancellation);
 
+    public ForeignLock? ForeignLock => Inside<ILockingStore>().ForeignLock;
+
     public abstract ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation);
 
     public ValueTask MarkAsync(int version, CancellationToken cancellation) =>

@@ -112,15 +112,7 @@ public interface IRemoteStore
 
     /// <summary>Whether listings contain every name. Some servers leave out files that they cannot examine, which then seem to be deleted.</summary>
     bool ListsEveryName => true;
-
-    /// <summary>The lock of another process that was met last; null if none was, or the store cannot tell.</summary>
-    ForeignLock? ForeignLock => null;
 }
-
-/// <summary>The lock that another process has on a server.</summary>
-/// <param name="Host">Its machine; empty if that is not known.</param>
-/// <param name="Until">When it expires unless it is renewed.</param>
-public sealed record ForeignLock(string Host, DateTimeOffset Until);
 
 /// <summary>Directories that exist independently of files, with metadata of their own.</summary>
 public interface IDirectoryStore
@@ -364,6 +356,9 @@ public interface IUnusedFileStore
 /// <summary>A store that only one run at a time may change.</summary>
 public interface ILockingStore
 {
+    /// <summary>The lock of another process that was met last; null if none was, or the store cannot tell.</summary>
+    ForeignLock? ForeignLock => null;
+
     /// <summary>Locks the store, removes what an interrupted run left behind, and creates the marker if it is missing.</summary>
     /// <returns>Releases the lock when disposed; null if another process holds it.</returns>
     ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation);
@@ -371,6 +366,12 @@ public interface ILockingStore
     /// <summary>Raises the version in the marker, so that older programs refuse the store. Durable. Needs the lock.</summary>
     ValueTask MarkAsync(int version, CancellationToken cancellation);
 }
+
+/// <summary>The lock that another process has on a store.</summary>
+/// <param name="Host">Its machine; empty if that is not known.</param>
+/// <param name="Until">When it expires unless it is renewed.</param>
+/// <param name="Remedy">A sentence on how to end it earlier; null if there is no way.</param>
+public sealed record ForeignLock(string Host, DateTimeOffset Until, string? Remedy = null);
 
 /// <summary>A store that several processes can change at the same time, each of them another part.</summary>
 public interface IDividedStore

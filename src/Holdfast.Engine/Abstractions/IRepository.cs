@@ -28,9 +28,6 @@ public sealed record CheckedRepository(IReadOnlyList<Finding> Damage, int Snapsh
 /// </summary>
 public interface IRepository
 {
-    /// <summary>The lock of another process that was met last; null if none was.</summary>
-    ForeignLock? ForeignLock { get; }
-
     /// <summary>Whether packs were found damaged since the last pruning. restic fails as long as the index has them.</summary>
     bool HasPacksToDrop { get; }
 

@@ -62,13 +62,13 @@ public class StoreException : IOException, IHasAdvice
     public static StoreException Locked(IStore store)
     {
         var cause = "another run is changing this store";
-        var other = store.GetCapability<IRepository>()?.ForeignLock ?? store.GetCapability<IRemoteStore>()?.ForeignLock;
-        if (other is var (host, until))
+        var other = store.GetCapability<ILockingStore>()?.ForeignLock;
+        if (other is var (host, until, remedy))
         {
             var time = until.UtcDateTime.ToString("u", System.Globalization.CultureInfo.InvariantCulture);
             cause += $"{(host.Length > 0 ? $" from {host}" : "")}, or was killed there. In that case its lock expires "
                 + $"by itself at {time}, and runs work again. Restoring from the store does not need the lock";
-            if (store.Facts.IsRepository) cause += ". The lock may be restic's; if that was killed, run 'restic unlock'";
+            if (remedy is not null) cause += $". {remedy}";
         }
         return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause) { PassesAt = other?.Until };
     }

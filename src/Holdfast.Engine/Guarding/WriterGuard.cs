@@ -34,7 +34,7 @@ public static class WriterGuard
             if (last.Installation.IsSameSystem(self) || tops is null or [] || last.Tops is [] || tops.Intersect(last.Tops).Any()) return null;
             isThisMachine = false;
         }
-        return new Refusal(RunReasons.OtherWriter, $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {(store.IsRepository ? "'snapshot-host'" : store.Kind == "s3" ? "prefix" : "directory")} for each, or take over with: holdfast stores take-over {store.Name}", false);
+        return new Refusal(RunReasons.OtherWriter, $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {store.WritersDifferBy} for each, or take over with: holdfast stores take-over {store.Name}", false);
     }
 
     /// <summary>The reason not to change a store whose files are divided differently, or null. Records of parts would no longer fit the files.</summary>

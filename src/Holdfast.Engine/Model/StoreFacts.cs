@@ -79,6 +79,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>
     public StoreDivision? Division { get; init; }
 
+    /// <summary>What each installation needs of its own to write to the same disk or server, for people.</summary>
+    public string WritersDifferBy { get; init; } = Kind == "s3" ? "prefix" : "directory";
+
     /// <summary>Whether it has snapshots instead of files, so that it has exactly what is recorded of it.</summary>
     public bool IsRepository { get; init; }
 

@@ -65,7 +65,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<string?> RenewIfLostAsync(SyncPair pair, IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
-        if (store.Facts is not { Division: null, IsRepository: false } || store.GetCapability<ISystemFileStore>() is not { } files
+        if (store.Facts.Division is not null || store.GetCapability<ISystemFileStore>() is not { } files
             || await state.Catalogs.FindAsync(pair, cancellation) is not { IsUnconfirmed: false } known
             || await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, known.Name, cancellation) is not (> 0 and var last)
             || await FindDamageAsync(known.Name, last, folder, store, files, isRead: false, cancellation) is not { } lost) return null;

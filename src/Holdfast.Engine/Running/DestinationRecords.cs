@@ -256,7 +256,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
         var outcomeRecovery = new OutcomeRecovery(request.Destination, cut.Run)
         {
             Source =
-                request is { HasBaseline: true, Destination.Facts.IsRepository: false }
+                request.HasBaseline
                 && request.Destination.GetCapability<IRemoteStore>() is not null
                 && request.Source?.GetCapability<IRemoteStore>() is null
                     ? request.Source

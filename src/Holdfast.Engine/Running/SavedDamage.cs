@@ -176,9 +176,9 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
             .Select(one => (one.Since, one.Until > 0 ? one.Until - 1 : last[0].Number));
     }
 
-    // Parts are checked by several nodes, and repositories have no such files.
+    // Parts are checked by several nodes.
     private static ISystemFileStore? FilesOf(IStore store) =>
-        store.Facts is { Division: null, IsRepository: false } ? store.GetCapability<ISystemFileStore>() : null;
+        store.Facts.Division is null ? store.GetCapability<ISystemFileStore>() : null;
 
     private static string HashOf(TreePath path) => Convert.ToHexStringLower(SHA256.HashData(path.Bytes));
 
