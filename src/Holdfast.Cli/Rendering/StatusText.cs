@@ -1,3 +1,4 @@
+using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Status;
 
 namespace Holdfast.Cli.Rendering;
@@ -28,7 +29,7 @@ internal static class StatusText
     public static string OfStore(string state) => state switch { "present" => "available", "absent" => "unavailable", "failing" => "error", _ => state };
 
     /// <summary>Of a copy of one file.</summary>
-    public static string OfCopy(string state) => state switch { "absent" => "missing", "trash" => "in trash", _ => state };
+    public static string OfCopy(CopyRow copy) => copy.State switch { "absent" => "missing", "trash" => copy.Snapshot is null ? "in trash" : "earlier", var state => state };
 
     /// <summary>Of the whole installation.</summary>
     public static string OfHealth(string health) => health switch { "warnings" => "warning", "errors" => "error", _ => health };

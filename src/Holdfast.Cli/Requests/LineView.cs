@@ -155,6 +155,6 @@ internal sealed class LineView(Screen screen) : IView
         var size = copy.Bytes is { } bytes ? $"  {HumanFormat.Bytes(bytes)}" : "";
         var changed = copy.Modified is { } modified ? $"  {modified.ToLocalTime():yyyy-MM-dd HH:mm:ss}" : "";
         var hash = copy.Hash is { Length: > 12 } digest ? $"  sha256 {digest[..12]}…" : "";
-        screen.Line($"{screen.Paint(StatusText.OfCopy(copy.State).PadRight(8), StatusColors.OfCopy(copy.State))} {Printable.Text($"{copy.Store}:{PathFormat.Of(copy.Path, copy.PathB64)}")}{size}{changed}{hash}{(copy.Message is null ? "" : Printable.Text($"  {copy.Message}"))}");
+        screen.Line($"{screen.Paint(StatusText.OfCopy(copy).PadRight(8), StatusColors.OfCopy(copy.State))} {Printable.Text($"{copy.Store}:{PathFormat.Of(copy.Path, copy.PathB64)}")}{size}{changed}{hash}{(copy.Message is null ? "" : Printable.Text($"  {copy.Message}"))}");
     }
 }

@@ -97,6 +97,9 @@ public sealed record CopyRow
     /// <summary>The job of that run.</summary>
     public string? Job { get; init; }
 
+    /// <summary>A snapshot that has an earlier version which is in no trash; null for others.</summary>
+    public long? Snapshot { get; init; }
+
     /// <summary>Details, such as the run that moved it there; or null.</summary>
     public string? Message { get; init; }
 }

@@ -84,8 +84,8 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         var having = new List<RecordedCopy>();
         foreach (
             var same in copies
-                .Where(copy => source is null || (copy.Source == source && Series.HostOf(copy.Pair.Job).Length == 0))
-                .GroupBy(copy => (copy.Source, Series.HostOf(copy.Pair.Job)))
+                .Where(copy => source is null || (copy.Source == source && copy.Host.Length == 0))
+                .GroupBy(copy => (copy.Source, copy.Host))
         )
         {
             var only = (same.Key.Source, same.Select(copy => copy.Pair.Id).ToArray());
@@ -102,7 +102,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             }
         }
         var names = having.Select(copy => copy.Pair.Job).Order(StringComparer.Ordinal).ToList();
-        if (having.DistinctBy(copy => (copy.Source, Series.HostOf(copy.Pair.Job))).Count() > 1)
+        if (having.DistinctBy(copy => (copy.Source, copy.Host)).Count() > 1)
             throw new JobException(
                 $"{store.Facts.Name}: several sources have {path} ({string.Join(", ", names)}); name one: holdfast purge SOURCE:PATH"
             );
@@ -311,7 +311,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             .Where(one => !one.IsRoot && !names.Contains(one) && !path.IsBelow(one) && !IsWithin(one));
         var scope = Scope.Of(parents.Distinct().Select(one => new ScopeItem(one, true)));
         return await (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
-            .Where(copy => Series.HasDeletedFiles(copy.Pair.Job) && copy.Source == Only?.Source)
+            .Where(copy => copy.HasDeletedFiles && copy.Source == Only?.Source)
             .ToAsyncEnumerable()
             .SelectMany(copy => state.Baselines.ReadAsync(copy.Pair, scope, cancellation))
             .Where(row => !row.IsDirectory && !names.Contains(row.Path))

@@ -25,11 +25,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         var jobs = new List<FoundJob>();
         foreach (var copy in await state.Versions.CopiesToAsync(store.Uuid, cancellation))
         {
-            if (
-                copy.Kind is "backup" or "mirror" or "copy"
-                && Series.IsOfJob(copy.Pair.Job)
-                && SharePart.ShareOf(copy.Pair.Job) is null
-            )
+            if (copy.Kind is "backup" or "mirror" or "copy" && copy.IsOfJob && SharePart.ShareOf(copy.Pair.Job) is null)
                 jobs.Add(await DescribeAsync(copy, cancellation));
         }
         return jobs;

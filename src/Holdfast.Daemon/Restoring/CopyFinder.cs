@@ -68,10 +68,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                         HasSource =
                             !job.KindInfo.RemovesSource
                             && await records.Versions.CopiesAsync(destination, cancellation) is var series
-                            && (
-                                series is []
-                                || series.Any(one => one.Source == name.Store && Series.IsOfOtherProgram(one.Pair.Job))
-                            ),
+                            && (series is [] || series.Any(one => one.Source == name.Store && one.IsOfOtherProgram)),
                     }
                 );
                 if (at is null || WantsLatest)
@@ -343,7 +340,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             .LastOrDefault(known => known.Store == destination && !IsAbsent(known.Pair))
             .Pair
         ?? (await records.Versions.CopiesAsync(destination, cancellation))
-            .Where(copy => !IsAbsent(copy.Pair) && !Series.IsForeign(copy.Pair.Job))
+            .Where(copy => !IsAbsent(copy.Pair) && !copy.IsForeign)
             .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)
             ?.Pair;
 
@@ -363,7 +360,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 && await records.Snapshots.ListAsync(copy.Pair, long.MaxValue, 1, cancellation) is [var last]
             )
             {
-                var host = Series.HostOf(copy.Pair.Job)[1..];
+                var host = copy.Host[1..];
                 found.Add(
                     (
                         new NewerCopy(
@@ -380,7 +377,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     // A repository can also have it among the deleted files of the source, in what restic saved of that, or in an earlier archive.
     private static bool IsBesideJob(RecordedCopy series) =>
-        Series.IsForeign(series.Pair.Job) || JobKinds.Find(series.Kind) is { RemovesSource: true };
+        series.IsForeign || JobKinds.Find(series.Kind) is { RemovesSource: true };
 
     private static bool IsOfEarlierJob(RecordedCopy series) =>
         series.Pair.Job is var name && Series.IsForeign(name) && Series.IsOfJob(name) && Series.HostOf(name) is "";

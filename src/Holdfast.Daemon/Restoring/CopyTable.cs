@@ -114,7 +114,7 @@ internal sealed class CopyTable(TreePath path)
         {
             var (row, modified) = (saved.Row, FileTimes.ToTime(saved.Row.Source.Mtime));
             var isPresent = _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size) && withPresent.Add(copy.Pair.Id);
-            if (isPresent || !(Series.IsRepository(copy.Pair.DestinationUuid) || await IsElsewhereAsync(state, copy.Pair, row, cancellation))) continue;
+            if (isPresent || !(copy.IsSeries || await IsElsewhereAsync(state, copy.Pair, row, cancellation))) continue;
             var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
             yield return new CopyRow
             {
@@ -126,6 +126,7 @@ internal sealed class CopyTable(TreePath path)
                 Modified = modified,
                 Until = next?.Time,
                 Run = next?.Run,
+                Snapshot = snapshot.Number,
                 Job = copy.Pair.Job,
                 Hash = row.Hash is { Kind: HashKind.Sha256 } hash ? Convert.ToHexStringLower(hash.Value.Span) : null,
                 Message = $"in snapshot {snapshot.Number} ({copy.Pair.Job}); restore it with: {RestoreCommand(copy.Destination, snapshot.Run, snapshot.Run, Text(row.Path), origin)}",

@@ -247,7 +247,7 @@ internal sealed class ExtraEntries(
     // A file with rules may have excluded itself. restic records no rules that it has read from files.
     private static bool HasUnknownRules(SavedTree tree, List<Selection> selections) =>
         selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null))
-        || tree.Parts.Any(part => Series.IsOfOtherProgram(part.Copy.Pair.Job));
+        || tree.Parts.Any(part => part.Copy.IsOfOtherProgram);
 
     // Making a file readable changes its status time. A list of the greatest length may lack paths.
     private bool WasUnsaved(Entry there) =>

@@ -19,9 +19,7 @@ internal static class ForeignNames
             .SelectMany(
                 async (store, token) =>
                     (await state.Versions.CopiesAsync(store.Name, token)).Where(copy =>
-                        copy.Destination == store.Name
-                        && copy.Source.StartsWith('/')
-                        && Series.HostOf(copy.Pair.Job).Length == 0
+                        copy.Destination == store.Name && copy.Source.StartsWith('/') && copy.Host.Length == 0
                     )
             );
 
@@ -62,7 +60,7 @@ internal static class ForeignNames
         CancellationToken cancellation
     ) =>
         await RecordedTree.CopiesAsync(state, path.Store, cancellation) is [_, _, ..] copies
-            && copies.Any(copy => Series.IsOfOtherProgram(copy.Pair.Job))
+            && copies.Any(copy => copy.IsOfOtherProgram)
         || await FindAsync(config, state, path, cancellation) is [_, ..];
 
     /// <summary>The name of a path in the last of their snapshots that has all of it.</summary>
@@ -82,14 +80,14 @@ internal static class ForeignNames
         foreach (var copy in await state.Versions.CopiesAsync(repository, cancellation))
         {
             if (
-                Series.IsOfOtherProgram(copy.Pair.Job)
-                && Series.HostOf(copy.Pair.Job).Length == 0
+                copy.IsOfOtherProgram
+                && copy.Host.Length == 0
                 && (moment.Snapshot?.Job ?? copy.Pair.Job) == copy.Pair.Job
                 && (
                     copy.Source == path.Store
                     || (
                         AsSavedIn(copy, place) is { } wanted
-                        && SeriesChoice.TopsOf(copy).Any(wanted.AndAbove().Append(TreePath.Root).Contains)
+                        && copy.Tops.Any(wanted.AndAbove().Append(TreePath.Root).Contains)
                     )
                 )
                 && await moment.FindAsync(state, copy.Pair, cancellation) is { } found
@@ -98,9 +96,7 @@ internal static class ForeignNames
         }
         var own =
             path.Store == SavedNames.InStore(path).Store ? OnMachine(config, path with { Path = TreePath.Root }) : null;
-        var tops = parts.SelectMany(part =>
-            part.Copy.Source == path.Store && own is { } top ? [top] : SeriesChoice.TopsOf(part.Copy)
-        );
+        var tops = parts.SelectMany(part => part.Copy.Source == path.Store && own is { } top ? [top] : part.Copy.Tops);
         var inner = tops.Where(top => place.IsIn(top)).Append(TreePath.Root).MaxBy(top => top.Depth);
         foreach (var part in parts.OrderByDescending(part => part.Found!.Snapshot.Time))
         {
@@ -111,7 +107,7 @@ internal static class ForeignNames
             // Skip a snapshot of a parent that has only the empty mount point of a separately saved directory.
             if (
                 !inner.IsRoot
-                && !SeriesChoice.TopsOf(part.Copy).Contains(inner)
+                && !part.Copy.Tops.Contains(inner)
                 && recorded.PathOf($"/{inner.Utf8}") is { } directory
                 && !await tree.HasFilesAsync(directory, cancellation)
             )
@@ -148,7 +144,7 @@ internal static class ForeignNames
     )
     {
         var copies = await RecordedTree.CopiesAsync(state, path.Store, cancellation);
-        foreach (var copy in copies.Where(copy => Series.IsOfJob(copy.Pair.Job)))
+        foreach (var copy in copies.Where(copy => copy.IsOfJob))
         {
             if (await moment.FindAsync(state, copy.Pair, cancellation) is not null)
                 return null;
@@ -165,9 +161,9 @@ internal static class ForeignNames
     /// <summary>The name that a series has for a path of this machine, to which links may lead; null if it has no part of it.</summary>
     public static TreePath? AsSavedIn(RecordedCopy series, TreePath path)
     {
-        if (SeriesChoice.Covers(series, path))
+        if (series.Covers(path))
             return path;
-        foreach (var top in SeriesChoice.TopsOf(series))
+        foreach (var top in series.Tops)
         {
             var (saved, wanted) = (Resolve(top), Resolve(path));
             if (wanted.IsIn(saved))

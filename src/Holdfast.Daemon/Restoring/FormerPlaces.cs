@@ -28,7 +28,7 @@ internal sealed class FormerPlaces(IStateDb state, StoreFacts store)
                 || await new MovedSources(state, part.Copy).HasMovedAsync(tree, top, then, location, cancellation)
                 ? request
                 : request.As(request.Path.Rebase(top, then));
-        if (!Series.IsOfJob(part.Copy.Pair.Job) || recorded.Location.Length == 0)
+        if (!part.Copy.IsOfJob || recorded.Location.Length == 0)
             return request;
         var inner = await FindInnerAsync(part, recorded, top, location, cancellation);
         // Otherwise the same files were in another place.

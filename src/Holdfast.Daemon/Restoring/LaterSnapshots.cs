@@ -39,8 +39,8 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     )
     {
         var foreign = series
-            .Where(copy => Series.IsOfOtherProgram(copy.Pair.Job))
-            .Where(copy => IsOfAnyHost || Series.HostOf(copy.Pair.Job) == Series.HostOf(Own.Pair.Job))
+            .Where(copy => copy.IsOfOtherProgram)
+            .Where(copy => IsOfAnyHost || copy.Host == Own.Host)
             .ToList();
         if (foreign.Count == 0)
             return null;
@@ -56,7 +56,7 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
         {
             var theirs = new SavedTree(records, [part]);
             var theirNames = await RecordedNames.ReadAsync(records, theirs, cancellation);
-            var isAlike = SeriesChoice.AreOfOneSource(part.Copy, Own);
+            var isAlike = part.Copy.HasSourceOf(Own);
             var paths = isAlike ? [path] : PathsIn(part.Copy, theirNames, names);
             if (paths.Count == 0)
                 continue;
@@ -92,11 +92,7 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     public async Task<RecordedCopy?> FindOfJobsAsync(IEnumerable<RecordedCopy> series, CancellationToken cancellation)
     {
         var names = await RecordedNames.ReadAsync(state, tree, cancellation);
-        foreach (
-            var copy in series.Where(copy =>
-                !Series.IsOfOtherProgram(copy.Pair.Job) && Series.HostOf(copy.Pair.Job) == Series.HostOf(Own.Pair.Job)
-            )
-        )
+        foreach (var copy in series.Where(copy => !copy.IsOfOtherProgram && copy.Host == Own.Host))
         {
             var theirs = new SavedTree(state, [new SavedPart(copy, null)]);
             var theirNames = await RecordedNames.ReadAsync(state, theirs, cancellation);
@@ -135,13 +131,13 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
             new SavedTree(records, [new SavedPart(series, null)]),
             cancellation
         );
-        var isAlike = SeriesChoice.AreOfOneSource(series, Own);
+        var isAlike = series.HasSourceOf(Own);
         if (!isAlike && PathsIn(series, theirs, names).Count == 0)
             return null;
         await foreach (var saved in tree.ReadAsync(Scope.Of([new ScopeItem(path, true)]), cancellation))
         {
             var row = saved.Row;
-            if (row.IsDirectory || (row.GoneAt == 0 && !Series.HasDeletedFiles(saved.Part.Copy.Pair.Job)))
+            if (row.IsDirectory || (row.GoneAt == 0 && !saved.Part.Copy.HasDeletedFiles))
                 continue;
             var name = isAlike ? row.Path : theirs.NameOf(row.Path, names);
             if (
@@ -177,9 +173,7 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     private List<TreePath> PathsIn(RecordedCopy series, RecordedNames theirs, RecordedNames own) =>
         [
             .. own.PlacesBelow(path)
-                .Select(place =>
-                    Series.HostOf(series.Pair.Job).Length == 0 ? ForeignNames.AsSavedIn(series, place) ?? place : place
-                )
+                .Select(place => series.Host.Length == 0 ? ForeignNames.AsSavedIn(series, place) ?? place : place)
                 .SelectMany(theirs.PartsOf),
         ];
 

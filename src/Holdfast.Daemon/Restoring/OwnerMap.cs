@@ -84,7 +84,7 @@ internal sealed class OwnerMap
             .ToDictionary();
         // Other programs record no names for access control lists. Their numbers hold if those of the owners do.
         if (
-            tree.Parts.All(part => Series.IsOfOtherProgram(part.Copy.Pair.Job))
+            tree.Parts.All(part => part.Copy.IsOfOtherProgram)
             && !here.Any(one => one.Key.Name.Length > 0 && one.Value is { IsKnown: true } or { Other: not null })
         )
             here = here.Where(one => one.Key.Name.Length > 0).ToDictionary();

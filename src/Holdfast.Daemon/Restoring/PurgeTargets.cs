@@ -239,7 +239,7 @@ internal sealed class PurgeTargets(
         return [.. found.Distinct()];
 
         bool IsOfFormerJob(RecordedCopy copy) =>
-            !Series.IsForeign(copy.Pair.Job)
+            !copy.IsForeign
             && config.FindJob(SharePart.ShareOf(copy.Pair.Job) ?? copy.Pair.Job)?.To.Contains(copy.Destination) != true;
     }
 }

@@ -107,13 +107,13 @@ internal sealed class RecordedNames
         recorded.NameSpareNumbers();
         var tops = tree
             .Parts.Take(1)
-            .SelectMany(part => SeriesChoice.TopsOf(part.Copy))
+            .SelectMany(part => part.Copy.Tops)
             .Select(top => recorded.PathOf($"/{top.Utf8}") ?? TreePath.Root)
             .ToList();
         recorded.Paths = tops.Contains(TreePath.Root) ? [] : tops.FindAll(top => !tops.Exists(top.IsBelow));
         if (
             tree.Parts is [var first, ..]
-            && Series.IsOfOtherProgram(first.Copy.Pair.Job)
+            && first.Copy.IsOfOtherProgram
             && recorded.FindUnsavedDirectory() is { } directory
             && await tree.FindAsync(recorded.Paths.DefaultIfEmpty(TreePath.Root).First(), cancellation)
                 is { Row: { KnowsOwner: true } row }

@@ -74,7 +74,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
             var parts = await PartsAsync(cancellation);
             foreach (var deleted in withDeleted && at == Moment.Latest ? await FindDeletedAsync(parts, cancellation) : [])
             {
-                var entries = ReadAsync(deleted, directory, !Series.HasDeletedFiles(deleted.Copy.Pair.Job), after, cancellation)
+                var entries = ReadAsync(deleted, directory, !deleted.Copy.HasDeletedFiles, after, cancellation)
                     .Select(entry => entry.DeletedAt > 0 ? entry : entry with { DeletedAt = deleted.Found!.Snapshot.Time.ToUnixTimeSeconds() }).GetAsyncEnumerator(cancellation);
                 listings.Add((deleted.Copy, entries));
                 if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
@@ -113,7 +113,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
     private async Task<IReadOnlyList<SavedPart>> FindDeletedAsync(IReadOnlyList<SavedPart> parts, CancellationToken cancellation)
     {
         var series = (await CopiesAsync(state, store, cancellation)).Where(copy => parts.Any(part =>
-            SeriesChoice.HasDeletedFilesOf(copy, part.Copy)
+            copy.HasDeletedFilesOf(part.Copy)
             || (copy.Pair.Id != part.Copy.Pair.Id && (copy.Pair.Job, copy.Destination) == (part.Copy.Pair.Job, part.Copy.Destination) && copy.Latest <= part.Copy.Latest)));
         return (await SavedTree.OpenAsync(state, store, [.. series], Moment.Latest, cancellation)).Parts;
     }

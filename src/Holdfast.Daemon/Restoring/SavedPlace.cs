@@ -46,11 +46,7 @@ internal sealed record SavedPlace(
                 [SourceList.StoresOf(tree.Parts is [var first, ..] ? first.Copy.Source : "")[0]] = recorded.Location,
             };
         // The entries at the top of a snapshot of restic need not be directories.
-        if (
-            recorded.Location.Length == 0
-            || places.Count == 0
-            || (isList && Series.IsOfOtherProgram(tree.Parts[0].Copy.Pair.Job))
-        )
+        if (recorded.Location.Length == 0 || places.Count == 0 || (isList && tree.Parts[0].Copy.IsOfOtherProgram))
             throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");
         var tops = await recorded
             .Paths.ToAsyncEnumerable()

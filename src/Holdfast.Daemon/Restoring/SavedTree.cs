@@ -19,7 +19,7 @@ internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
     public bool AddsDeleted { get; init; }
 
     /// <summary>Whether all that it adds was deleted, so that it says nothing about the entries of other parts.</summary>
-    public bool HasOnlyDeleted => AddsDeleted || Series.HasDeletedFiles(Copy.Pair.Job);
+    public bool HasOnlyDeleted => AddsDeleted || Copy.HasDeletedFiles;
 
     /// <summary>Whether another job began to write to the store after the last run of this one.</summary>
     public bool IsFollowedBy(SavedPart other) =>
@@ -27,7 +27,7 @@ internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
 
     /// <summary>The same, but snapshots in a repository count by their times: 'restic copy' lets series overlap.</summary>
     public bool IsOlderThan(SavedPart other) =>
-        Series.IsRepository(Copy.Pair.DestinationUuid) && (Found, other.Found) is ({ } own, { } theirs)
+        Copy.IsSeries && (Found, other.Found) is ({ } own, { } theirs)
             ? other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && theirs.Snapshot.Time > own.Snapshot.Time
             : IsFollowedBy(other);
 }
@@ -195,7 +195,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     // A repository keeps the last version of a deleted entry apart, while an older snapshot may have an earlier one.
     private static SavedEntry Newest((SavedEntry? First, SavedEntry? Second) pair) =>
         pair is ({ Row: { GoneAt: > 0 } gone }, { Row: var last } second)
-        && Series.HasDeletedFiles(second.Part.Copy.Pair.Job)
+        && second.Part.Copy.HasDeletedFiles
         && (last.Source.Ctime, last.Source.Mtime).CompareTo((gone.Source.Ctime, gone.Source.Mtime)) > 0
             ? second
             : pair.First ?? pair.Second!;

@@ -4,8 +4,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// The jobs of a store of files share one tree. The series of a repository are of other sources, machines or programs,
-/// so only one of them is read.
+/// Decides whose snapshots a command reads. The jobs of a store of files share one tree. The series of a repository are
+/// of other sources, machines or programs, so only one of them is read for a path.
 /// </summary>
 internal static class SeriesChoice
 {
@@ -24,10 +24,7 @@ internal static class SeriesChoice
         var named = request.WantsLatest ? null : request.Snapshot?.Job;
         // Deleted files are the state of no moment.
         if (request.At is not null && !request.WantsLatest)
-            parts =
-            [
-                .. parts.Where(part => part.Copy.Pair.Job == named || !Series.HasDeletedFiles(part.Copy.Pair.Job)),
-            ];
+            parts = [.. parts.Where(part => part.Copy.Pair.Job == named || !part.Copy.HasDeletedFiles)];
         var all = parts;
         // The same path in a snapshot of another directory is another file.
         if (request.Origin != request.Store && parts.Any(IsOfOtherSource))
@@ -39,17 +36,15 @@ internal static class SeriesChoice
                         + $"and run: holdfast restore {request.Store}:PATH --at RUN --to DIR"
                 );
         }
-        var series = parts.Where(part => Series.IsRepository(part.Copy.Pair.DestinationUuid)).ToList();
+        var series = parts.Where(part => part.Copy.IsSeries).ToList();
         if (series.Count < 2)
             return [.. parts, .. await FindEarlierAsync(series.FirstOrDefault())];
         Prefer(part => part.Copy.Pair.Job == named);
         Prefer(part => part.Copy.Source == request.Origin);
-        Prefer(part => Series.HostOf(part.Copy.Pair.Job).Length == 0);
+        Prefer(part => part.Copy.Host.Length == 0);
         // Of a single file, the newest version counts, whichever program saved it.
         foreach (
-            var part in series
-                .Where(part => part.Copy.Source == request.Origin && !Series.HasDeletedFiles(part.Copy.Pair.Job))
-                .Take(1)
+            var part in series.Where(part => part.Copy.Source == request.Origin && !part.Copy.HasDeletedFiles).Take(1)
         )
         {
             if (
@@ -58,20 +53,15 @@ internal static class SeriesChoice
             )
                 series = [part];
         }
-        series =
-        [
-            .. series.OrderBy(part =>
-                (Series.HasDeletedFiles(part.Copy.Pair.Job), !Series.IsOfJob(part.Copy.Pair.Job))
-            ),
-        ];
+        series = [.. series.OrderBy(part => (part.Copy.HasDeletedFiles, !part.Copy.IsOfJob))];
         var chosen = await series.ToAsyncEnumerable().FirstOrDefaultAsync(HasPathAsync, cancellation) ?? series[0];
         // What a job has lost is not taken from restic, if the job had saved it later.
         var taken = chosen.Found?.Snapshot.Time ?? chosen.Copy.Latest;
         var after = series.Where(part =>
-            part.Found is null || part.Found.Snapshot.Time > taken || Series.HasDeletedFiles(part.Copy.Pair.Job)
+            part.Found is null || part.Found.Snapshot.Time > taken || part.Copy.HasDeletedFiles
         );
         if (
-            Series.IsOfOtherProgram(chosen.Copy.Pair.Job)
+            chosen.Copy.IsOfOtherProgram
             && await new LaterSnapshots(state, new SavedTree(state, [chosen]), request.Path, taken).FindOfJobsAsync(
                 after.Select(part => part.Copy),
                 cancellation
@@ -82,31 +72,23 @@ internal static class SeriesChoice
             chosen = series.First(part => part.Copy == later);
         return
         [
-            .. parts.Where(part => !Series.IsRepository(part.Copy.Pair.DestinationUuid) || SharesTree(part, chosen)),
+            .. parts.Where(part => !part.Copy.IsSeries || SharesTree(part, chosen)),
             // Without a snapshot, all that a store has is wanted.
-            .. parts.Where(part => part.Found is null && HasDeletedFilesOf(part.Copy, chosen.Copy)),
+            .. parts.Where(part => part.Found is null && part.Copy.HasDeletedFilesOf(chosen.Copy)),
             .. await FindEarlierAsync(chosen),
         ];
 
         // What was deleted before the first run of a job is only in restic's snapshots.
         async Task<List<SavedPart>> FindEarlierAsync(SavedPart? job)
         {
-            if (
-                request is not { WithDeleted: true, Limit: null }
-                || job is not { Found: null }
-                || !Series.IsOfJob(job.Copy.Pair.Job)
-            )
+            if (request is not { WithDeleted: true, Limit: null } || job is not { Found: null } || !job.Copy.IsOfJob)
                 return [];
-            var own = await RecordedNames.ReadAsync(state, new SavedTree(state, [job]), cancellation);
-            return await all.Where(part =>
-                    Series.IsOfOtherProgram(part.Copy.Pair.Job)
-                    && Series.HostOf(part.Copy.Pair.Job) == Series.HostOf(job.Copy.Pair.Job)
-                )
+            var own = await NamesOfAsync(state, job, cancellation);
+            return await all.Where(part => part.Copy.IsOfOtherProgram && part.Copy.Host == job.Copy.Host)
                 .ToAsyncEnumerable()
                 .Where(
                     async (part, token) =>
-                        await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), token)
-                            is { Paths: [], Location: ['/', ..] location }
+                        await NamesOfAsync(state, part, token) is { Paths: [], Location: ['/', ..] location }
                         && location == own.Location
                 )
                 .Select(part => part with { AddsDeleted = true })
@@ -114,7 +96,7 @@ internal static class SeriesChoice
         }
 
         bool IsOfOtherSource(SavedPart part) =>
-            (request.IsOfBackup || Series.IsRepository(part.Copy.Pair.DestinationUuid))
+            (request.IsOfBackup || part.Copy.IsSeries)
             && part.Copy.Source != request.Origin
             && part.Copy.Pair.Job != named;
 
@@ -125,33 +107,122 @@ internal static class SeriesChoice
             await new SavedTree(state, [part]).FindAsync(request.Path, token) is not null;
     }
 
-    /// <summary>Whether a series has the deleted files of a job.</summary>
-    public static bool HasDeletedFilesOf(RecordedCopy series, RecordedCopy job) =>
-        Series.HasDeletedFiles(series.Pair.Job) && Series.IsOfJob(job.Pair.Job) && AreOfOneSource(series, job);
+    /// <summary>Chooses for a path of the machine that was backed up: the newest snapshot that has files there.</summary>
+    /// <returns>Also the name that the path has in it; null if no snapshot has the path.</returns>
+    public static async Task<(RecordedCopy Copy, TreePath Path)?> OfMachinePathAsync(
+        IStateDb state,
+        IReadOnlyList<SavedPart> parts,
+        TreePath path,
+        Moment? moment,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<(RecordedCopy Copy, TreePath Path, bool HasFiles, bool IsPart)>();
+        foreach (var part in parts)
+        {
+            var (names, text) = (await NamesOfAsync(state, part, cancellation), $"/{path.Utf8}");
+            var name = names.PathOf(text)
+                ?? (await NamesOfAsync(state, part with { Found = null }, cancellation)).PathOf(text);
+            if (name is not { } inside)
+                continue;
+            // The deleted files of a series are in another one.
+            var hasFiles = part.Copy.IsSeries
+                ? await new SavedTree(state, [part]).HasFilesAsync(inside, cancellation)
+                : await state
+                    .Snapshots.ReadAllAsync(part.Copy.Pair, Scope.Of([new ScopeItem(inside, true)]), cancellation)
+                    .AnyAsync(one => !one.Row.IsDirectory, cancellation);
+            found.Add((part.Copy, inside, hasFiles, names.HasPartOf(inside)));
+        }
+        if (found.Count == 0)
+            return null;
+        var best = found.MinBy(one =>
+            (one.Copy.Pair.Job != moment?.Snapshot?.Job, !one.HasFiles, one.IsPart, !one.Copy.IsOfJob)
+        );
+        return (best.Copy, best.Path);
+    }
 
-    /// <summary>Whether two series are of the same source on the same machine.</summary>
-    public static bool AreOfOneSource(RecordedCopy one, RecordedCopy other) =>
-        one.Source == other.Source && Series.HostOf(one.Pair.Job) == Series.HostOf(other.Pair.Job);
+    /// <summary>Chooses for a directory of that machine which no job saved: the outermost sources that jobs had in it.</summary>
+    /// <returns>Also the snapshots of restic that have further parts of it; null if one snapshot is the better answer.</returns>
+    public static async Task<(List<TreePath> Sources, List<SavedPart> Others)?> BelowAsync(
+        IStateDb state,
+        IReadOnlyList<SavedPart> all,
+        TreePath path,
+        Moment moment,
+        CancellationToken cancellation
+    )
+    {
+        var parts = all.Where(part => (moment.Snapshot?.Job ?? part.Copy.Pair.Job) == part.Copy.Pair.Job).ToList();
+        var below = new List<(SavedPart Part, TreePath Source)>();
+        foreach (var part in parts.Where(part => part.Copy.IsOfJob))
+        {
+            var names = await NamesOfAsync(state, part, cancellation);
+            if (names.PathOf($"/{path.Utf8}") is not null)
+                return null;
+            below.AddRange(
+                from location in SourceList.StoresOf(names.Location)
+                where location.StartsWith('/') && TreePath.FromAbsolute(location).IsBelow(path)
+                select (part, TreePath.FromAbsolute(location))
+            );
+        }
+        var hosts = below.ToLookup(one => one.Part.Copy.Host);
+        if (!hosts.Contains("") && hosts.Count != 1)
+            return null;
+        var host = hosts.Contains("") ? "" : hosts.First().Key;
+        var sources = hosts[host].Select(one => one.Source).Distinct().ToList();
+        var others = parts.FindAll(part =>
+            part.Copy.IsOfOtherProgram
+            && part.Copy.Host == host
+            && part.Copy.Tops.Any(top => top.Overlaps(path) && !sources.Exists(source => top.IsIn(source)))
+        );
+        var saved = hosts[host].Max(one => one.Part.Found!.Snapshot.Time);
+        var isOvertaken = others.Exists(part =>
+            part.Found!.Snapshot.Time > saved && part.Copy.Tops.Any(top => path.IsIn(top))
+        );
+        return isOvertaken ? null : (sources.FindAll(source => !sources.Exists(source.IsBelow)), others);
+    }
 
-    /// <summary>What another program has saved in a series, relative to the root; none if that is the source of a job.</summary>
-    public static TreePath[] TopsOf(RecordedCopy series) =>
-        series.Source.StartsWith('/')
-            ?
-            [
-                .. series
-                    .Source.Split(",/")
-                    .Select(path => TreePath.FromAbsolute($"/{path}/".Replace("/./", "/", StringComparison.Ordinal))),
-            ]
-            : [];
+    /// <summary>Chooses for a restore of all sources of a backup.</summary>
+    /// <param name="parts">The snapshots, the newest first.</param>
+    /// <param name="first">The first that <see cref="OfAsync"/> has chosen.</param>
+    /// <param name="isLast">Whether no snapshot was named.</param>
+    /// <returns>Those that are restored as one tree, those that are restored one by one, and those of jobs that are left.</returns>
+    /// <exception cref="RestoreException">They are of several other machines.</exception>
+    public static (List<SavedPart> Together, List<SavedPart> Apart, List<SavedPart> Left) OfWholeBackup(
+        IReadOnlyList<SavedPart> parts,
+        SavedPart first,
+        bool isLast
+    )
+    {
+        var jobs = parts.Where(part => part.Copy.IsOfJob).Prepend(first).Distinct().ToList();
+        if (first.Copy.IsSeries && isLast)
+        {
+            var machines = (first.Copy.IsOfJob ? jobs : parts).DistinctBy(part => part.Copy.Host).ToList();
+            if (machines.Count > 1 && first.Copy.Host.Length > 0)
+                throw new RestoreException(
+                    "the backup has snapshots of several machines; choose one with "
+                        + string.Join(
+                            " or ",
+                            machines.Select(one => $"--at {one.Found!.Snapshot.Run} ({one.Copy.Pair.Job})")
+                        )
+                );
+            var own = jobs.FindAll(part => part.Copy.Host == first.Copy.Host);
+            return ([], [.. own.DistinctBy(part => part.Copy.Source)], [.. jobs.Except(own)]);
+        }
+        var together = jobs.FindAll(part => part.Copy.HasSourceOf(first.Copy));
+        // Each source of a list has a directory of its own in a store of files.
+        var lists = jobs.Except(together)
+            .Where(part => isLast && SourceList.Is(first.Copy.Source) && SourceList.Is(part.Copy.Source))
+            .OrderByDescending(part => part.Found!.Snapshot.Time)
+            .ToList();
+        return (together, lists, [.. jobs.Except(together).Except(lists)]);
+    }
 
-    /// <summary>Whether such a series has a path, or a part of it.</summary>
-    public static bool Covers(RecordedCopy series, TreePath path) => TopsOf(series).Any(top => top.Overlaps(path));
+    private static async Task<RecordedNames> NamesOfAsync(
+        IStateDb state,
+        SavedPart part,
+        CancellationToken cancellation
+    ) => await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), cancellation);
 
     private static bool SharesTree(SavedPart part, SavedPart chosen) =>
-        part == chosen
-        || (
-            AreOfOneSource(part.Copy, chosen.Copy)
-            && Series.IsOfJob(part.Copy.Pair.Job)
-            && Series.IsOfJob(chosen.Copy.Pair.Job)
-        );
+        part == chosen || (part.Copy.HasSourceOf(chosen.Copy) && part.Copy.IsOfJob && chosen.Copy.IsOfJob);
 }

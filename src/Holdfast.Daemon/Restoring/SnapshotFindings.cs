@@ -86,7 +86,7 @@ internal static class SnapshotFindings
         {
             if (
                 request is not { Snapshot: not null, WantsLatest: false, IsLastOfSource: false }
-                && Series.IsOfOtherProgram(part.Copy.Pair.Job)
+                && part.Copy.IsOfOtherProgram
                 && part.Found is not null
             )
                 findings.AddRange(await new EmptiedPaths(state, part).FindAsync(request.Path, cancellation));
@@ -180,11 +180,7 @@ internal static class SnapshotFindings
                 ),
             ];
         var others = then.FindAll(one =>
-            !Series.HasDeletedFiles(one.Copy.Pair.Job)
-            && (
-                !SeriesChoice.AreOfOneSource(one.Copy, part.Copy)
-                || Series.IsOfJob(one.Copy.Pair.Job) != Series.IsOfJob(job)
-            )
+            !one.Copy.HasDeletedFiles && (!one.Copy.HasSourceOf(part.Copy) || one.Copy.IsOfJob != Series.IsOfJob(job))
         );
         others.RemoveAll(one => tree.Parts.Any(read => read.Copy.Pair.Id == one.Copy.Pair.Id));
         var isOfStore = request.Path.IsRoot && request.Origin == request.Store;
@@ -243,9 +239,9 @@ internal static class SnapshotFindings
         var isPart =
             isOfStore
             && others.Exists(one =>
-                Series.IsOfJob(one.Copy.Pair.Job)
+                one.Copy.IsOfJob
                 || !Series.IsOfJob(job)
-                || (one.Found!.Snapshot.Time > time && !SeriesChoice.AreOfOneSource(one.Copy, part.Copy))
+                || (one.Found!.Snapshot.Time > time && !one.Copy.HasSourceOf(part.Copy))
             );
         if (!isPart && Series.IsOfOtherProgram(job))
             isPart = await HaveMoreAsync(others, tree, request.Path, time, state, cancellation);
@@ -265,12 +261,8 @@ internal static class SnapshotFindings
     )
     {
         var own = await RecordedNames.ReadAsync(state, tree, cancellation);
-        var host = Series.HostOf(tree.Parts[0].Copy.Pair.Job);
-        foreach (
-            var (copy, _) in others.Where(one =>
-                Series.IsOfOtherProgram(one.Copy.Pair.Job) && Series.HostOf(one.Copy.Pair.Job) == host
-            )
-        )
+        var host = tree.Parts[0].Copy.Host;
+        foreach (var (copy, _) in others.Where(one => one.Copy.IsOfOtherProgram && one.Copy.Host == host))
         {
             var theirs = new SavedTree(state, [new SavedPart(copy, null)]);
             var names = await RecordedNames.ReadAsync(state, theirs, cancellation);
@@ -303,7 +295,7 @@ internal static class SnapshotFindings
     {
         var own = await RecordedNames.ReadAsync(state, tree, cancellation);
         return await others
-            .Where(one => own.HasPartOf(path) || (Series.IsOfJob(one.Copy.Pair.Job) && one.Found!.Snapshot.Time > time))
+            .Where(one => own.HasPartOf(path) || (one.Copy.IsOfJob && one.Found!.Snapshot.Time > time))
             .ToAsyncEnumerable()
             .Select(one => new SavedTree(state, [one]))
             .AnyAsync(HasFilesAsync, cancellation);

@@ -98,8 +98,8 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
             found.AddRange(await (await ListAsync(cancellation)).Take(1).ToListAsync(cancellation));
         var copies = await CopiesAsync(cancellation);
         // A number that a job has given never means another snapshot, even if that one has expired.
-        var isOfJob = name.Length < 8 && copies.Any(copy => Series.IsOfJob(copy.Pair.Job));
-        foreach (var copy in copies.Where(copy => !isOfJob || Series.IsOfJob(copy.Pair.Job)))
+        var isOfJob = name.Length < 8 && copies.Any(copy => copy.IsOfJob);
+        foreach (var copy in copies.Where(copy => !isOfJob || copy.IsOfJob))
         {
             var snapshot = await state.Snapshots.FindAsync(
                 copy.Pair,

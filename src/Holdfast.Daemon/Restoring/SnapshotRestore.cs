@@ -210,7 +210,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Gaps = gaps,
             Recorded = recorded,
             LeftOut =
-                request.IsExact && saved.Tree.Parts.Any(part => Series.IsOfOtherProgram(part.Copy.Pair.Job))
+                request.IsExact && saved.Tree.Parts.Any(part => part.Copy.IsOfOtherProgram)
                     ? await LeftOutEntries.ReadAsync(saved.Tree, cancellation)
                     : null,
             RunningConfig =

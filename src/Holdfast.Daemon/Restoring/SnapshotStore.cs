@@ -163,7 +163,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>Whether a listed file is in the store, although its source had lost it.</summary>
     public bool WasDeleted(TreePath path) =>
         _listed.TryGetValue(path, out var item)
-            ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || Series.HasDeletedFiles(saved.Part.Copy.Pair.Job))
+            ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || saved.Part.Copy.HasDeletedFiles)
             : _request.At is null && _added.ContainsKey(path);
 
     /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>
@@ -218,7 +218,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     private async Task AddElsewhereAsync(CancellationToken cancellation)
     {
         var found = await _substitutes.MovedAwayAsync(_request.Path, cancellation);
-        if (Tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).ToList() is [var job])
+        if (Tree.Parts.Where(part => part.Copy.IsOfJob).ToList() is [var job])
             _moves = await TopRecorder.ReadMovesAsync(_state, job.Copy.Pair, cancellation);
         // A path that is named as the store has it is restored from there.
         if (

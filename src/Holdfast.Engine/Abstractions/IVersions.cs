@@ -18,6 +18,39 @@ public sealed record RecordedCopy(SyncPair Pair, string Source, string Destinati
 {
     /// <summary>The kind of the job in its latest run.</summary>
     public string Kind { get; init; } = "";
+
+    /// <summary>Whether it has a tree of its own, as in a repository. The jobs of a store of files share one.</summary>
+    public bool IsSeries => Series.IsRepository(Pair.DestinationUuid);
+
+    /// <summary>Its machine, with <c>@</c> before the name; empty for this one.</summary>
+    public string Host => Series.HostOf(Pair.Job);
+
+    /// <inheritdoc cref="Series.IsForeign"/>
+    public bool IsForeign => Series.IsForeign(Pair.Job);
+
+    /// <inheritdoc cref="Series.IsOfJob"/>
+    public bool IsOfJob => Series.IsOfJob(Pair.Job);
+
+    /// <inheritdoc cref="Series.IsOfOtherProgram"/>
+    public bool IsOfOtherProgram => Series.IsOfOtherProgram(Pair.Job);
+
+    /// <inheritdoc cref="Series.HasDeletedFiles"/>
+    public bool HasDeletedFiles => Series.HasDeletedFiles(Pair.Job);
+
+    /// <summary>What another program has saved in it, relative to the root; none if that is the source of a job.</summary>
+    public TreePath[] Tops =>
+        Source.StartsWith('/')
+            ? [.. Source.Split(",/").Select(path => TreePath.FromAbsolute($"/{path}/".Replace("/./", "/", StringComparison.Ordinal)))]
+            : [];
+
+    /// <summary>Whether one of its <see cref="Tops"/> has a path, or a part of it.</summary>
+    public bool Covers(TreePath path) => Tops.Any(top => top.Overlaps(path));
+
+    /// <summary>Whether another one is of the same source on the same machine.</summary>
+    public bool HasSourceOf(RecordedCopy other) => Source == other.Source && Host == other.Host;
+
+    /// <summary>Whether it has the deleted files of a job.</summary>
+    public bool HasDeletedFilesOf(RecordedCopy job) => HasDeletedFiles && job.IsOfJob && HasSourceOf(job);
 }
 
 /// <summary>A recorded entry of a directory.</summary>

@@ -26,7 +26,7 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
             if (
                 copy.Pair.Entries > 0
                 && !writers.Contains(copy.Pair.Job)
-                && !Series.IsForeign(copy.Pair.Job)
+                && !copy.IsForeign
                 && copy.Kind == request.Run.Kind
                 && await IsOfAsync(copy, source, cancellation)
             )

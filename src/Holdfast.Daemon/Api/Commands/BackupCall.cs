@@ -100,25 +100,13 @@ internal static class BackupCall
         if (await FindMachinePathAsync(call, wanted, cancellation) is not var ((store, path), copies, moment))
             return call;
         var (state, given) = (call.Services.State, call.Request.Args[0]);
-        // Each job has its own sources. The newest one that has saved files there is taken.
-        var found = new List<(SavedPart Part, TreePath Path, bool HasFiles, bool IsPart)>();
-        foreach (var part in (await SavedTree.OpenAsync(state, store, copies, moment, cancellation)).Parts)
+        var tree = await SavedTree.OpenAsync(state, store, copies, moment, cancellation);
+        if (
+            await SeriesChoice.OfMachinePathAsync(state, tree.Parts, path, moment, cancellation)
+            is not var (chosen, saved)
+        )
         {
-            if ((await FindAsync(part) ?? await FindAsync(part with { Found = null })) is not { } inside)
-                continue;
-            var scope = Scope.Of([new ScopeItem(inside, true)]);
-            // In a repository, deleted files are in another series.
-            var states = Series.IsRepository(part.Copy.Pair.DestinationUuid)
-                ? new SavedTree(state, [part]).ReadAsync(scope, cancellation).Select(one => one.State)
-                : state.Snapshots.ReadAllAsync(part.Copy.Pair, scope, cancellation);
-            var isPart = (await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), cancellation)).HasPartOf(
-                inside
-            );
-            found.Add((part, inside, await states.AnyAsync(one => !one.Row.IsDirectory, cancellation), isPart));
-        }
-        if (found.Count == 0)
-        {
-            var parts = copies.SelectMany(SeriesChoice.TopsOf).Where(top => top.IsBelow(path)).Distinct().ToList();
+            var parts = copies.SelectMany(copy => copy.Tops).Where(top => top.IsBelow(path)).Distinct().ToList();
             return parts.Count == 0 || call.Request.Command != CommandNames.Restore
                 ? call
                 : throw new RestoreException(
@@ -126,25 +114,12 @@ internal static class BackupCall
                         + string.Join(", ", parts.Select(part => $"/{part}").Order(StringComparer.Ordinal))
                 );
         }
-        var (chosen, saved, _, _) = found.MinBy(one =>
-            (
-                one.Part.Copy.Pair.Job != moment?.Snapshot?.Job,
-                !one.HasFiles,
-                one.IsPart,
-                !Series.IsOfJob(one.Part.Copy.Pair.Job)
-            )
-        );
         var name = saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : "");
-        // The jobs of a store of files share one tree.
-        var isApart = copies.Count > 1 && Series.IsRepository(chosen.Copy.Pair.DestinationUuid);
         return call with
         {
             Request = call.Request with { Args = [name] },
-            Source = isApart ? chosen.Copy.Source : null,
+            Source = copies.Count > 1 && chosen.IsSeries ? chosen.Source : null,
         };
-
-        async Task<TreePath?> FindAsync(SavedPart part) =>
-            (await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), cancellation)).PathOf($"/{path.Utf8}");
     }
 
     // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.
@@ -197,7 +172,7 @@ internal static class BackupCall
             return null;
         var (store, path) = call.Path();
         var paths = (await RecordedTree.CopiesAsync(call.Services.State, store, cancellation))
-            .SelectMany(SeriesChoice.TopsOf)
+            .SelectMany(copy => copy.Tops)
             .Where(top => !path.IsRoot && top.Name.SequenceEqual(path.Top))
             .Select(top => $"/{path.Rebase(TreePath.Root, top.Parent)}")
             .Distinct()

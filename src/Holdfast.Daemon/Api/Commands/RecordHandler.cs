@@ -70,7 +70,7 @@ internal static class RecordHandler
             ? await FindHeldAsync(catalogs?.State ?? services.State, store, name, cancellation)
             : last ?? await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
-        if (isPinned && Series.IsForeign(copy.Pair.Job))
+        if (isPinned && copy.IsForeign)
             throw new JobException(
                 $"nothing was changed: no job of this machine removes the snapshots of {copy.Pair.Job}. To protect this one, run "
                     + $"'restic tag --add pinned {snapshot.ResticId ?? snapshot.Run[^8..]}', and give 'restic forget' the option --keep-tag pinned"

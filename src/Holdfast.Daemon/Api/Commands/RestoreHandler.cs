@@ -158,7 +158,7 @@ internal static class RestoreHandler
         if (foreign.Exists(one => one.Name.Store == found.Copy.Source))
             await ForeignNames.FindInAsync(call.Services.Config, catalogs?.State ?? call.Services.State, found, new StorePath(request.Store, request.Path), cancellation);
         // Of several backups, the one at hand may be months old.
-        if (call.Has("backup") && text is null or SnapshotNames.Last && !Series.IsRepository(found.Copy.Pair.DestinationUuid))
+        if (call.Has("backup") && text is null or SnapshotNames.Last && !found.Copy.IsSeries)
             await call.Sink.OutputAsync($"The last snapshot of this backup is of {found.Snapshot.Time:yyyy-MM-dd HH:mm:ss zzz}", cancellation);
         if (text is null && request is { IsExact: false, Path.IsRoot: true }
             && await (catalogs?.State ?? call.Services.State).Baselines.GoneAsync(found.Copy.Pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)

@@ -99,7 +99,7 @@ internal static class RestoreInPlaceHandler
         CancellationToken cancellation
     )
     {
-        if (restored is not [{ Copy.Pair: var first }, ..] || !Series.IsRepository(first.DestinationUuid))
+        if (restored is not [{ Copy: var first }, ..])
             return ExitCode.Done;
         var (state, store, exit) = (call.Services.State, request.Store!, ExitCode.Done);
         var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
@@ -107,16 +107,13 @@ internal static class RestoreInPlaceHandler
         var others =
             from part in tree.Parts
             let pair = part.Copy.Pair
-            where Series.IsOfOtherProgram(pair.Job) && !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
+            where part.Copy.IsOfOtherProgram && !restored.Exists(taken => taken.Copy.Pair.Id == pair.Id)
             let isNewer = restored.Exists(taken => taken.Found?.Snapshot.Time < part.Found!.Snapshot.Time)
             where isNewer || !IsRestored(part.Copy)
             // With 'snapshot-host', the two programs have different names for one machine.
             where
-                Series.HostOf(pair.Job) == Series.HostOf(first.Job)
-                || (
-                    isNewer
-                    && places.Exists(place => SeriesChoice.Covers(part.Copy, TreePath.FromAbsolute(place.Directory)))
-                )
+                part.Copy.Host == first.Host
+                || (isNewer && places.Exists(place => part.Copy.Covers(TreePath.FromAbsolute(place.Directory))))
             select (pair.Job, part.Found!.Snapshot, isNewer);
         foreach (var (job, snapshot, isNewer) in others)
         {
@@ -124,17 +121,17 @@ internal static class RestoreInPlaceHandler
                 $"The backup also has {(isNewer ? "a newer snapshot" : "snapshots")} of {job}, which was not restored; to restore it, add: --at {snapshot.Run}",
                 cancellation
             );
-            exit = isNewer || !Series.IsOfJob(first.Job) ? ExitCode.Failed : exit;
+            exit = isNewer || !first.IsOfJob ? ExitCode.Failed : exit;
         }
         return exit;
 
         bool IsRestored(RecordedCopy series) =>
-            Series.IsOfJob(first.Job)
-            && SeriesChoice.TopsOf(series) is [_, ..] tops
+            first.IsOfJob
+            && series.Tops is [_, ..] tops
             && tops.All(top => places.Exists(place => top == TreePath.FromAbsolute(place.Location)));
     }
 
-    // Jobs have their own sources in a repository, and in a store of files if each source has a directory there.
+    // The trees that are restored, each with its request.
     private static async Task<List<(SavedTree Tree, RestoreRequest Request)>> FindJobsAsync(
         CommandCall call,
         RestoreRequest request,
@@ -153,42 +150,16 @@ internal static class RestoreInPlaceHandler
         )
             return [(new SavedTree(state, chosen), request)];
         var isLast = request.Snapshot is null || request.WantsLatest;
-        var isAll = Series.IsRepository(first.Copy.Pair.DestinationUuid) && isLast;
-        var jobs = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Prepend(first).Distinct().ToList();
-        var machines = (Series.IsOfJob(first.Copy.Pair.Job) ? jobs : tree.Parts)
-            .DistinctBy(part => Series.HostOf(part.Copy.Pair.Job))
-            .ToList();
-        if (isAll && machines.Count > 1 && Series.HostOf(first.Copy.Pair.Job).Length > 0)
-            throw new RestoreException(
-                "the backup has snapshots of several machines; choose one with "
-                    + string.Join(
-                        " or ",
-                        machines.Select(one => $"--at {one.Found!.Snapshot.Run} ({one.Copy.Pair.Job})")
-                    )
-            );
-        var taken = jobs.FindAll(part =>
-            SeriesChoice.AreOfOneSource(part.Copy, first.Copy)
-            || (isAll && Series.HostOf(part.Copy.Pair.Job) == Series.HostOf(first.Copy.Pair.Job))
-        );
-        var lists = jobs.Except(taken)
-            .Where(part => isLast && !isAll && SourceList.Is(first.Copy.Source) && SourceList.Is(part.Copy.Source))
-            .OrderByDescending(part => part.Found!.Snapshot.Time)
-            .ToList();
-        foreach (var other in jobs.Except(taken).Except(lists))
+        var (together, apart, left) = SeriesChoice.OfWholeBackup(tree.Parts, first, isLast);
+        foreach (var other in left)
             await call.Sink.OutputAsync(
                 $"The backup also has snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
                 cancellation
             );
-        if (!isAll)
-            return
-            [
-                (
-                    new SavedTree(state, taken),
-                    jobs.Count > taken.Count ? request with { Origin = first.Copy.Source } : request
-                ),
-                .. lists.Select(Alone),
-            ];
-        return [.. taken.DistinctBy(part => part.Copy.Source).Select(Alone)];
+        var own = apart.Count + left.Count > 0 ? request with { Origin = first.Copy.Source } : request;
+        return together.Count == 0
+            ? [.. apart.Select(Alone)]
+            : [(new SavedTree(state, together), own), .. apart.Select(Alone)];
 
         (SavedTree, RestoreRequest) Alone(SavedPart part) =>
             (

@@ -128,7 +128,7 @@ internal static class SnapshotsHandler
             State = snapshot switch
             {
                 _ when stored.IsDamaged => "damaged",
-                { IsExact: true } => Series.IsOfOtherProgram(copy.Pair.Job) ? "unknown" : "exact",
+                { IsExact: true } => copy.IsOfOtherProgram ? "unknown" : "exact",
                 { IsDoubtful: true } => "doubtful",
                 { IsExpired: true } => "expired",
                 { IsReconstructed: true } => "reconstructed",

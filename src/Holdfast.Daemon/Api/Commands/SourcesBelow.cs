@@ -16,42 +16,10 @@ internal sealed class SourcesBelow(TreePath path, List<TreePath> sources, List<S
         if (await BackupCall.FindMachinePathAsync(call, call.Option("at"), cancellation) is not { } wanted)
             return null;
         var (state, path, moment) = (call.Services.State, wanted.Name.Path, wanted.Moment ?? Moment.Latest);
-        var parts = (await SavedTree.OpenAsync(state, wanted.Name.Store, wanted.Copies, moment, cancellation))
-            .Parts.Where(part => (moment.Snapshot?.Job ?? part.Copy.Pair.Job) == part.Copy.Pair.Job)
-            .ToList();
-        var below = new List<(SavedPart Part, TreePath Source)>();
-        foreach (var part in parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)))
-        {
-            var recorded = await RecordedNames.ReadAsync(state, new SavedTree(state, [part]), cancellation);
-            if (recorded.PathOf($"/{path.Utf8}") is not null)
-                return null;
-            below.AddRange(
-                from location in SourceList.StoresOf(recorded.Location)
-                where location.StartsWith('/') && TreePath.FromAbsolute(location).IsBelow(path)
-                select (part, TreePath.FromAbsolute(location))
-            );
-        }
-        var hosts = below.ToLookup(one => Series.HostOf(one.Part.Copy.Pair.Job));
-        if (
-            (
-                hosts.Contains("") ? ""
-                : hosts.Count == 1 ? hosts.First().Key
-                : null
-            )
-            is not { } host
-        )
-            return null;
-        var all = hosts[host].Select(one => one.Source).Distinct().ToList();
-        var others = parts.FindAll(part =>
-            Series.IsOfOtherProgram(part.Copy.Pair.Job)
-            && Series.HostOf(part.Copy.Pair.Job) == host
-            && SeriesChoice.TopsOf(part.Copy).Any(top => top.Overlaps(path) && !all.Exists(source => top.IsIn(source)))
-        );
-        var saved = hosts[host].Max(one => one.Part.Found!.Snapshot.Time);
-        var isOvertaken = others.Exists(part =>
-            part.Found!.Snapshot.Time > saved && SeriesChoice.TopsOf(part.Copy).Any(top => path.IsIn(top))
-        );
-        return isOvertaken ? null : new(path, all.FindAll(source => !all.Exists(source.IsBelow)), others);
+        var tree = await SavedTree.OpenAsync(state, wanted.Name.Store, wanted.Copies, moment, cancellation);
+        return await SeriesChoice.BelowAsync(state, tree.Parts, path, moment, cancellation) is var (sources, others)
+            ? new(path, sources, others)
+            : null;
     }
 
     /// <summary>Restores each source, in its place or in that which it has below the target.</summary>

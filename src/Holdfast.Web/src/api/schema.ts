@@ -2190,6 +2190,8 @@ export interface components {
             hash?: null | string;
             run?: null | string;
             job?: null | string;
+            /** Format: int64 */
+            snapshot?: null | number;
             message?: null | string;
         };
         CopyStatus: {

@@ -445,9 +445,12 @@ public sealed class RepositoryHistoryTests : IDisposable
         await Stage.DayAsync();
 
         var versions = BackupFixture.Rows(await _repository.RunAsync("versions", "one:file", "--json"));
+        var shown = await _repository.RunAsync("versions", "one:file");
         await _repository.RunAsync("restore", "data:file");
 
         Assert.Equal([2, 1], versions.Select(row => row.GetProperty("bytes").GetInt32()));
+        Assert.Equal(1, versions[1].GetProperty("snapshot").GetInt32());
+        Assert.Contains("earlier  one:file", shown, StringComparison.Ordinal);
         Assert.Equal("22", Stage.Read("data/file"));
     }
 
