@@ -661,10 +661,43 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Contains("files are missing", answer.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Git_ignores_what_a_restore_has_replaced_in_a_work_tree()
+    [Theory]
+    [InlineData("photos/disk/b.jpg", "../mnt/disk/photos/disk", false)]
+    [InlineData("photos/disk", "../mnt/disk/photos", false)]
+    [InlineData("photos/disk", "../mnt/disk", false)]
+    [InlineData("photos/disk", "../mnt", false)]
+    [InlineData("photos/disk", "../mnt/disk/.holdfast", false)]
+    [InlineData("photos/disk", "../mnt/disk/photos", true)]
+    public async Task No_restore_goes_into_the_copies_of_a_backup(string path, string target, bool isOfLocation)
     {
-        Write("home/photos/.git/HEAD", "ref: refs/heads/main\n");
+        Write("home/photos/disk/b.jpg", "first");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        Write("home/photos/disk/b.jpg", "the second");
+        await SucceedAsync("run");
+        string[] what = isOfLocation ? ["--backup", "../mnt/disk", path] : [path];
+
+        var answer = await RunAsync(["restore", .. what, "--at", "1", "--to", target, "--force"]);
+
+        Assert.Equal(2, answer.ExitCode);
+        Assert.Contains("a part of the backup itself", answer.Error, StringComparison.Ordinal);
+        Assert.Equal("the second", Read("mnt/disk/photos/disk/b.jpg"));
+    }
+
+    [Fact]
+    public async Task A_directory_beside_the_copies_takes_restores_again_and_again()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        await SucceedAsync("restore", "photos/a.jpg", "--at", "last", "--to", "../mnt/disk/back");
+        Write("mnt/disk/back/a.jpg", "edited");
+
+        await SucceedAsync("restore", "photos/a.jpg", "--at", "last", "--to", "../mnt/disk/back", "--force");
+
+        Assert.Equal(Read("home/photos/a.jpg"), Read("mnt/disk/back/a.jpg"));
+    }
+
+    [Fact]
+    public async Task Git_ignores_what_a_restore_has_replaced()
+    {
         await SucceedAsync("backup", "photos", "../mnt/disk");
         Write("home/photos/a.jpg", "edited");
 

@@ -3,17 +3,13 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Local;
 
-/// <summary>Keeps <c>.holdfast</c>, and the replaced files in its trash, out of the commits of a git work tree.</summary>
+/// <summary>Keeps <c>.holdfast</c>, and the replaced files in its trash, out of the commits of any git work tree around it.</summary>
 internal static class GitIgnoreFile
 {
-    /// <summary>Creates the file if the store is a work tree. No run depends on it, so a failure is left to the next one.</summary>
+    /// <summary>Creates the file. No run depends on it, so a failure is left to the next one.</summary>
     public static void Keep(LocalTree tree)
     {
         var calls = tree.Calls;
-        var look = new OpenHow { Flags = OpenFlags.Path | OpenFlags.NoFollow | OpenFlags.CloseOnExec };
-        if (calls.OpenAt2(tree.Root.Number, ".git"u8, look) is not (>= 0 and var git))
-            return;
-        new Descriptor(calls, git).Dispose();
         var create = OpenHow.NewFile(OpenFlags.WriteOnly, Modes.O644);
         if (calls.OpenAt2(tree.Own.Self.Number, ".gitignore"u8, create) is not (>= 0 and var number))
             return;

@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
@@ -49,14 +50,13 @@ internal static class RestoreTargets
             throw new UsageException(
                 $"restore: {place} is inside the encrypted store {encrypted.Name}, where the files would be readable; choose another directory"
             );
-        if (
-            request.IsOfBackup
-            && call.Services.Config.FindStore(request.Store!) is { IsLocal: true, Path: { } backup }
-            && HasCopiesOf(call, backup, place)
-        )
-            throw new UsageException(
-                $"restore: {place} is a part of the backup itself, whose later snapshots would be damaged; choose another directory"
-            );
+        foreach (var written in new[] { place, Path.Join(place, request.Outside(request.Path).Utf8) }.Distinct())
+        {
+            if (await IsInBackupAsync(call, request, written, cancellation))
+                throw new UsageException(
+                    $"restore: {written} is a part of the backup itself, whose snapshots would be damaged; choose another directory"
+                );
+        }
         return await ToDirectoryAsync(call, request, request.Store!, place, cancellation);
     }
 
@@ -151,17 +151,56 @@ internal static class RestoreTargets
         && PermissionReader.Read(place, most: 1, levels: 0)[0].Permissions is { Mode: Modes.O755 } access
         && access.Owner == Ownership.CurrentUser;
 
-    // A new directory in the backup replaces nothing.
-    private static bool HasCopiesOf(CommandCall call, string backup, string place)
+    // A disk can have other directories beside the copies, and a new directory replaces nothing.
+    private static async Task<bool> IsInBackupAsync(
+        CommandCall call,
+        RestoreRequest request,
+        string directory,
+        CancellationToken cancellation
+    )
     {
-        var (top, target) = (call.Services.Paths.Resolve(backup).Path, call.Services.Paths.Resolve(place).Path);
-        return top == target
-            || (
-                OverlapValidator.Below(target, top) is not null
-                && Directory.Exists(place)
-                && Directory.EnumerateFileSystemEntries(place).Any()
-                && FindMark(call, place) is null
-            );
+        var (config, paths) = (call.Services.Config, call.Services.Paths);
+        var kept = config
+            .Jobs.Where(job => job.KindInfo.KeepsVersions || job.Kind == JobKind.Replicate)
+            .SelectMany(job => job.To);
+        foreach (var store in new StorePaths(config, paths).Around(directory))
+        {
+            if (!request.IsOfBackup && !kept.Contains(store.Name))
+                continue;
+            if (OverlapValidator.Below(paths.Resolve(directory).Path, paths.Resolve(store.Path!).Path) is not { } path)
+                return true;
+            if (
+                Directory.Exists(directory)
+                && Directory.EnumerateFileSystemEntries(directory).Any()
+                && FindMark(call, directory) is null
+                && (request.IsOfBackup || await MayHaveCopiesAsync(call.Services.State, store.Name, path, cancellation))
+            )
+                return true;
+        }
+        return false;
+    }
+
+    // Only the record of a store of files tells which directories are those of others.
+    private static async Task<bool> MayHaveCopiesAsync(
+        IStateDb state,
+        string store,
+        TreePath path,
+        CancellationToken cancellation
+    )
+    {
+        var copies = (await state.Versions.CopiesAsync(store, cancellation))
+            .Where(copy => copy.Destination == store)
+            .ToList();
+        var top = TreePath.FromBytes(path.Top.ToArray());
+        return copies.Count == 0
+            || top.Utf8 == Own
+            || await copies
+                .ToAsyncEnumerable()
+                .AnyAsync(
+                    async (copy, token) =>
+                        copy.IsSeries || await state.Baselines.FindDirectoryAsync(copy.Pair, top, token) is not null,
+                    cancellation
+                );
     }
 
     // What an interrupted restore has left. A job may have begun to use the directory since.
