@@ -8,7 +8,7 @@ using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Jobs;
 
-/// <summary>Updates <c>sync_state.db</c> after backups. It is for people only: backups continue if it is locked, damaged or deleted.</summary>
+/// <summary>Updates <c>sync_state.db</c> after backups. People and the legacy API read it; backups continue if it is locked, damaged or deleted.</summary>
 public sealed class SyncStateExport
 {
     private const int Chunk = 10_000;

@@ -12,7 +12,7 @@ using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
 
-/// <summary>Puts back what a run overwrote, removed or re-moded, or one name as it stood at a moment.</summary>
+/// <summary>Reads the request of a <c>restore</c> command, and chooses how to serve it.</summary>
 internal static class RestoreHandler
 {
     private const string WithoutCatalog =
@@ -34,7 +34,7 @@ internal static class RestoreHandler
             throw new UsageException("restore: --backup requires a directory to restore to, with a slash in its name, such as: --to ./back");
         if (IsContentOnly(call, request)) request = request with { Top = request.Path };
         return request.Store is null ? await RestoreAsync(call, request, from, call.Option("to"), cancellation)
-            : await RestoreInnerHandler.RunAsync(call, request, from, cancellation);
+            : await NestedSources.RestoreAsync(call, request, from, cancellation);
     }
 
     /// <summary>Restores a path from a named copy or the best one, to its place or to another.</summary>

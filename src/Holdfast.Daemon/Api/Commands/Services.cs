@@ -71,7 +71,7 @@ internal sealed record Services
     public required LiveRuns Live { get; init; }
 
     /// <summary>Maintains sync_state.db; null when the state is read-only.</summary>
-    public SyncStateExport? Records { get; init; }
+    public SyncStateExport? SyncStateExport { get; init; }
 
     /// <summary>Accounts and tokens.</summary>
     public required AccountStore Accounts { get; init; }

@@ -159,7 +159,7 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
                 };
                 await RunLifecycle.AmendAsync(services.State.Runs, made);
             }
-            if (services.Options.Records is { } records && SyncStateExport.Covers(services.Config, job))
+            if (services.Options.SyncStateExport is { } records && SyncStateExport.Covers(services.Config, job))
                 await records.AfterAsync(job, made.Id, cancellation);
             return made;
         }

@@ -55,7 +55,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         var hasSaved =
             order is { Job.Parts: 1, IsPlanOnly: false, Approved: null }
             && SyncStateExport.Covers(services.Config, order.Job);
-        if (services.Options.Records is { } records && hasSaved && run.State != RunState.Waiting)
+        if (services.Options.SyncStateExport is { } records && hasSaved && run.State != RunState.Waiting)
             await records.AfterAsync(order.Job, run.Id, cancellation);
         return run;
 

@@ -61,7 +61,7 @@ internal sealed record RunnerOptions
     public RunReporter? Reporter { get; init; }
 
     /// <summary>Updates <c>sync_state.db</c>.</summary>
-    public SyncStateExport? Records { get; init; }
+    public SyncStateExport? SyncStateExport { get; init; }
 
     /// <summary>Orders the runs of each destination; null where the scheduler does.</summary>
     public StoreTurns? Turns { get; init; }

@@ -46,6 +46,10 @@ public sealed class JobKindsTests
         Assert.Equal([JobKind.RestoreDrill, JobKind.SelfBackup, JobKind.Tracking, JobKind.Replicate], kinds.Where(kind => kind.NotPlannable is not null).Select(kind => kind.Kind));
     }
 
+    // The schema and 'config show' have one entry for each name.
+    [Fact]
+    public void No_two_fields_of_a_job_have_one_name() => Assert.Distinct(JobFields.All.Fields.Select(field => field.Key));
+
     [Fact]
     public void Runs_that_no_job_makes_have_no_kind() => Assert.Null(JobKinds.Find("retention"));
 }

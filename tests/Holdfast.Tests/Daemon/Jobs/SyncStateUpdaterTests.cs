@@ -18,7 +18,7 @@ public sealed class SyncStateUpdaterTests
         var services = stage.Parts.Services;
         using var stop = new CancellationTokenSource();
         var (isFirst, paused) = (true, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        var updating = new SyncStateUpdater(stage.Config, services.Records, services.Events, Load).RunAsync(stop.Token);
+        var updating = new SyncStateUpdater(stage.Config, services.SyncStateExport, services.Events, Load).RunAsync(stop.Token);
 
         await Eventually.SoonAsync(paused.Task, "the second look at the switches");
 

@@ -9,9 +9,9 @@ namespace Holdfast.Daemon.Api.Commands;
 /// Restores a path with the sources inside of it. A job saves those of its own list only under their own names, so they
 /// are restored too. Those of other jobs are named.
 /// </summary>
-internal static class RestoreInnerHandler
+internal static class NestedSources
 {
-    public static async Task<ExitCode> RunAsync(
+    public static async Task<ExitCode> RestoreAsync(
         CommandCall call,
         RestoreRequest request,
         string? from,
