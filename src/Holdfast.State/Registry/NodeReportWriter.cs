@@ -69,15 +69,17 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             if (transaction.ReplacedBy is not null) return ReportResult.Taken;
         }
         var isNewEpoch = node.Epoch != transaction.Version.Epoch;
+        // The first report of an epoch may have been on its way for long, and later ones may be lost with the epoch before.
+        var mayLackChanges = isNewEpoch || (report.Registry is { } answered && answered.Epoch != transaction.Version.Epoch);
         var holds = node.Role >= NodeRole.Storage;
         var digest = Digest(holds);
-        var compares = isNewEpoch || _now - node.Compared >= Interval || node.Digest is null || !digest.AsSpan().SequenceEqual(node.Digest) || report.Trees.Any(tree => tree.Changes.Count > 0 || tree.IsIncomplete);
+        var compares = mayLackChanges || _now - node.Compared >= Interval || node.Digest is null || !digest.AsSpan().SequenceEqual(node.Digest) || report.Trees.Any(tree => tree.Changes.Count > 0 || tree.IsIncomplete);
         var shown = (report.Zone, Addresses: JsonSerializer.Serialize(report.Addresses, RegistryJson.Default.IReadOnlyListString), report.Version, report.IsLeaving);
         _hasNewLayout = shown != node.Shown;
         if (compares)
         {
             if (holds && isNewEpoch) await NoteOriginsAsync();
-            await WriteTreesAsync(isNewEpoch);
+            await WriteTreesAsync(mayLackChanges);
             if (holds)
             {
                 await WriteStoresAsync();
@@ -141,7 +143,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             [.. current.Where(copy => copy.Missing.Count == 0).Select(copy => new RegistryValue[] { copy.Tree.Node, copy.Tree.Share, clock - copy.Lag!.Value, long.MaxValue })]);
     }
 
-    private async Task WriteTreesAsync(bool isNewEpoch)
+    private async Task WriteTreesAsync(bool mayLackChanges)
     {
         var known = (await _session.QueryAsync(
             "SELECT id, share, session, generation, ephemeral, remote, shared, problem, files, bytes, machine FROM trees WHERE node = $1 ORDER BY id FOR UPDATE",
@@ -155,7 +157,7 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             var isNewSession = !isKnown || before.Session != tree.Session;
             var id = isKnown ? before.Id : await AddTreeAsync(new TreeId(report.Node, tree.Share));
             // Changes before the first report of a session, or of an epoch, may have been told to another registry, or to this one before it was set back.
-            var isUncertain = isNewSession || isNewEpoch || tree.IsIncomplete;
+            var isUncertain = isNewSession || mayLackChanges || tree.IsIncomplete;
             if (isNewSession)
             {
                 // Whoever has compared the tree in this session has the files that changed before.

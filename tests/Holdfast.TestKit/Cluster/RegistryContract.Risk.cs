@@ -142,6 +142,22 @@ public abstract partial class RegistryContract
     }
 
     [Fact]
+    public async Task A_late_report_does_not_hide_changes_that_were_lost_with_an_epoch()
+    {
+        var (origin, _, tree) = await ClusterAsync(copies: 1, holders: 1, NodeRole.Ephemeral);
+        var late = origin.Next();
+        // The registry answered this change before it was set back.
+        origin.Change("games", "lost");
+        origin.Accept(origin.View);
+        await Registry.BeginEpochAsync(0, Now, Cancellation);
+
+        await Registry.ReportAsync(late, Now, Cancellation);
+        await ReportAsync(origin);
+
+        Assert.True((await StatusAsync(tree)).IsUnknown);
+    }
+
+    [Fact]
     public async Task In_a_new_epoch_a_holder_tells_that_an_old_risk_has_ended()
     {
         var (_, holders, tree) = await ClusterAsync(copies: 2, holders: 1, NodeRole.Ephemeral);
