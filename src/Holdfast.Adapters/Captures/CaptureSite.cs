@@ -14,6 +14,7 @@ public sealed class CaptureSite : IDisposable
     /// <summary>Name of what is set aside.</summary>
     public const string AsideName = "aside";
 
+    private const int MaxAclSize = 64 << 10;
     private const int Nobody = 65534;
     private const int WritableByGroup = 0x10; // 0020
     private const int WritableByAll = 0x02; // 0002
@@ -218,12 +219,21 @@ public sealed class CaptureSite : IDisposable
         CheckReadable([.. DatabaseFiles.Journal]);
     }
 
-    // SQLite gives a log the owner and mode of its database. Who may read the copy may then read the log too.
+    // SQLite gives a log the owner and mode of its database. If it has the same ACL, who may read the copy may then read the log too.
     private int? HoldLogLike(in StatX database)
     {
         if (OpenBeside(Encoding.ASCII.GetString(DatabaseFiles.Log)) is not (>= 0 and var number)) return null;
         _ = EntryStat.Of(Calls, number, TreePath.Root, out var log);
-        return (log.Uid, log.Gid, log.Mode, log.Links) == (database.Uid, database.Gid, database.Mode, 1) && (log.Mode & Modes.O77) == 0 ? number : null;
+        return (log.Uid, log.Gid, log.Mode, log.Links) == (database.Uid, database.Gid, database.Mode, 1) && ((log.Mode & Modes.O77) == 0 || HaveSameAcl(number, File)) ? number : null;
+    }
+
+    private static bool HaveSameAcl(int one, int other)
+    {
+        var (first, second) = (new byte[MaxAclSize], new byte[MaxAclSize]);
+        var length = Calls.FGetXattr(one, "system.posix_acl_access"u8, first);
+        return length is >= 0 or -Errno.ENODATA or -Errno.EOPNOTSUPP
+            && length == Calls.FGetXattr(other, "system.posix_acl_access"u8, second)
+            && first.AsSpan().SequenceEqual(second);
     }
 
     private bool IsDenied(ReadOnlySpan<byte> suffix)
@@ -237,7 +247,7 @@ public sealed class CaptureSite : IDisposable
     private void CheckReadable(byte[] suffix)
     {
         if (IsDenied(suffix) && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
-            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; give that file to the user of the database, or for one of root's, let only root write to its directory");
+            throw new CaptureException(CaptureFault.Refused, $"its file {Encoding.ASCII.GetString(suffix)} is closed to the user who reads the database; give it the owner, mode and ACL of the database, or let only root write to its directory");
     }
 
     private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode, bool isClosed = false)

@@ -101,6 +101,9 @@ public sealed class PlantedFileTests
 
     [Theory]
     [InlineData("true", true)]
+    [InlineData("chown :5100 \"$1\"*; chmod 640 \"$1\"*", true)]
+    [InlineData("chown :5100 \"$1\"*; chmod 640 \"$1\"*; setfacl -m u:5101:r \"$1\"*", true)]
+    [InlineData("chown :5100 \"$1\"*; chmod 640 \"$1\"*; setfacl -m u:5101:r \"$1\"", false)]
     [InlineData("chmod 400 \"$1-wal\"", false)]
     [InlineData("ln \"$1-wal\" \"$1.second\"", false)]
     public async Task Roots_private_log_in_a_shared_directory_is_copied_only_if_it_is_like_its_database(string change, bool isRead)
