@@ -72,14 +72,11 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             past,
             to,
             scope,
-            request is { Force: true, Updates: false },
+            request,
             extra?.InUse,
             planOnly,
             cancellation
         );
-        // An exact restore moves the logs of a database that is gone to the trash.
-        foreach (var path in request.IsExact ? refused.Keys.Except(databases).ToList() : [])
-            refused.Remove(path);
         var standing =
             request.Force || past is not RestoredView
                 ? []
@@ -214,7 +211,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         IStore past,
         IStore to,
         Scope scope,
-        bool replaces,
+        RestoreRequest request,
         HashSet<TreePath>? inUse,
         bool planOnly,
         CancellationToken cancellation
@@ -225,7 +222,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             new Dictionary<TreePath, string>(),
             new HashSet<TreePath>()
         );
-        var (empty, hasFiles) = (new HashSet<TreePath>(), false);
+        var (empty, open, hasFiles) = (new HashSet<TreePath>(), new List<TreePath>(), false);
         var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
@@ -244,8 +241,11 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                     above = above.Parent;
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
+            if (database is { } owner && there.IsFile && await stale.IsInUseAsync(owner, cancellation))
+                open.Add(owner);
             if (database is null && await stale.IsOpenDatabaseAsync(there, cancellation))
             {
+                open.Add(there.Path);
                 if (await past.StatAsync(there.Path, cancellation) is not { } saved)
                     inUse?.Add(there.Path);
                 else if ((saved.Size, saved.Mtime) != (there.Size, there.Mtime))
@@ -272,12 +272,17 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 var (log, why) in stale.RefuseLogsAsync(
                     past,
                     scope,
-                    path => replaces && !refused.ContainsKey(path),
+                    path => request is { Force: true, Updates: false } && !refused.ContainsKey(path),
                     cancellation
                 )
             )
                 refused[log] = why;
         }
+        // An exact restore moves the logs of a database that is gone to the trash.
+        foreach (var path in request.IsExact ? refused.Keys.Except(databases).ToList() : [])
+            refused.Remove(path);
+        foreach (var part in open.SelectMany(DatabaseFiles.LogsOf))
+            refused.TryAdd(part.Sign, StaleLogs.InUse);
         return (refused, databases, empty);
     }
 

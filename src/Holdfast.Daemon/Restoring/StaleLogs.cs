@@ -12,6 +12,10 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="store">The store whose databases are examined.</param>
 internal sealed class StaleLogs(IStore store)
 {
+    /// <summary>Why no file of a database is changed while <see cref="IsInUseAsync"/>.</summary>
+    public const string InUse =
+        "a program has this database open, and would go on with the replaced file; stop it first";
+
     private const int MaxName = 255;
     private const int JournalHeaderSize = 28;
 
@@ -47,9 +51,18 @@ internal sealed class StaleLogs(IStore store)
             if (await IsDatabaseAsync(path, open, cancellation))
                 return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away, after the database itself";
         }
-        return await store.StatAsync(path, cancellation) is { } there && await IsOpenDatabaseAsync(there, cancellation)
-            ? "a program has this database open, and would go on with the replaced file; stop it first"
-            : null;
+        return await IsInUseAsync(path, cancellation) ? InUse : null;
+    }
+
+    /// <summary>Whether a name is that of a database which a program can write to, or of its log, journal or shared memory.</summary>
+    public async ValueTask<bool> IsInUseAsync(TreePath path, CancellationToken cancellation)
+    {
+        foreach (var name in DatabaseFiles.OwnerOf(path) is { } owner ? [path, owner] : new[] { path })
+        {
+            if (await store.StatAsync(name, cancellation) is { } file && await IsOpenDatabaseAsync(file, cancellation))
+                return true;
+        }
+        return false;
     }
 
     /// <summary>Whether a program can write to a database. With a rollback journal, no file beside it shows that.</summary>

@@ -60,6 +60,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         if (created.Source is not { } made || (there.IsFile, there.IsDirectory) != (made.IsFile, made.IsDirectory)) return [];
         var removal = Removal(there, $"created by run {run.Id}");
         if (!force && !await WasLeftByAsync(run, there, cancellation)) return [Refuse(removal, "changed since the run created it; to remove it, use --force (it moves to the trash)")];
+        if (there.IsFile && await new StaleLogs(store).IsInUseAsync(there.Path, cancellation)) return [Refuse(removal, StaleLogs.InUse)];
         _removed.Add(there.Path);
         return [new RestoreStep(removal)];
     }

@@ -65,6 +65,53 @@ public sealed class StaleLogTests
         Assert.Equal("0", Rows());
     }
 
+    [Theory]
+    [InlineData("lab:.", "--force")]
+    [InlineData("lab:.", "--exact")]
+    [InlineData("lab:app.db", "--force")]
+    [InlineData("lab:app.db-wal", "--force")]
+    [InlineData("lab:app.db-shm", "--force")]
+    public async Task No_file_of_an_open_database_is_replaced(string path, string option)
+    {
+        using var lab = new CliFixture();
+        await File.WriteAllTextAsync(lab.ConfigFile, """
+            stores:
+              lab: { kind: local, path: lab, databases: as-files }
+              copy: { kind: local, path: copy }
+            jobs:
+              backup: { kind: backup, from: lab, to: [copy] }
+            """, Cancellation);
+        var database = lab.Source("app.db");
+        Crash(database);
+        (await lab.RunAsync("run")).Ended(0);
+        Crash(database, "UPDATE work SET \"'old'\" = 'new'");
+        string Files() => Shell.Run("stat -c '%n %i' \"$1\"*", database);
+        var before = Files();
+
+        using (File.Open(database, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+            (await lab.RunAsync("restore", path, "--at", "1", option)).Ended(1);
+
+        Assert.Equal(before, Files());
+        Assert.Equal("new", Sql(database, "SELECT * FROM work"));
+    }
+
+    [Fact]
+    public async Task An_undo_removes_no_open_database()
+    {
+        using var lab = new CliFixture();
+        lab.Write("other", "file");
+        Sql(lab.Source("app.db"), NewWork);
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        File.Delete(lab.Source("app.db"));
+        lab.Write("later", "file");
+        var restore = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--exact")).Ended(0);
+
+        using (File.Open(lab.Source("app.db"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+            (await lab.RunAsync("undo", Regex.Match(restore.Output, @"\d{8}-\d{6}-[0-9a-f]{4}").Value, "--force")).Ended(1);
+
+        Assert.Equal("new", Sql(lab.Source("app.db"), "SELECT * FROM work"));
+    }
+
     [Fact]
     public async Task A_log_is_restored_with_its_database_and_beside_no_other()
     {
