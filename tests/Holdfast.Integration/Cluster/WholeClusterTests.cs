@@ -132,7 +132,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await exporter.RunAsync($"cp -a {Sets} /var/tmp/sets && dd if=/dev/urandom of={Sets}/hex8_2p.npz bs=4096 seek=100 count=1 conv=notrunc");
         await WatchJobAsync("a damaged set to be held back", "is damaged");
         await exporter.RunAsync($"cp /var/tmp/sets/hex8_2p.npz {Sets} && rm {Sets}/square8_2p.npz");
-        await WatchJobAsync("a smaller set to be held back", "the new set has 1 file");
+        await WatchJobAsync("a smaller set to be held back", "the new set lacks 1 file");
         await exporter.RunAsync($"rm {Sets}/*");
         await WatchFindingAsync("the deletion of all sets to be reported", $"of training on {Exporter} were deleted");
         Assert.Equal(good, Current());
