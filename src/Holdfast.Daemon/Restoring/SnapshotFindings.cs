@@ -246,8 +246,9 @@ internal static class SnapshotFindings
         if (!isPart && Series.IsOfOtherProgram(job))
             isPart = await HaveMoreAsync(others, tree, request.Path, time, state, cancellation);
         var names = string.Join(", ", others.Select(one => one.Copy.Pair.Job).Take(MaxNamed));
+        var age = time is null ? "" : $", as of {time:yyyy-MM-dd HH:mm:ss zzz}";
         var message =
-            $"this is from the snapshots of '{job}'; {store.Name} also has those of {names}{(others.Count > MaxNamed ? " and more" : "")}";
+            $"this is from the snapshots of '{job}'{age}; {store.Name} also has those of {names}{(others.Count > MaxNamed ? " and more" : "")}";
         return [new Finding(Note, isPart ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
     }
 
