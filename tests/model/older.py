@@ -61,7 +61,10 @@ class Older(Program):
 
     def check(self):
         self.run("restore", "--backup", "./earlier", "--in-place")
-        before = differences(self.last, self.manifest())
+        now = self.manifest()
+        # The guard asks about files. Those in a missing directory are still compared.
+        wanted = {path: one for path, one in self.last.items() if path in now or one["mode"][0] != "d"}
+        before = differences(wanted, now)
         code, output = self.run("backup", "source", "./later", must_succeed=False)
         if code == 0:
             expect(before, "an older source was saved without a question")

@@ -164,6 +164,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [InlineData("18")]
     [InlineData("122")]
     [InlineData("124")]
+    [InlineData("465419")]
     [InlineData(null, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     public void A_source_from_an_older_disk_is_brought_up_to_the_later_backup(string? seed) =>
