@@ -38,9 +38,14 @@ internal static class ConfigApply
                 screen.Note("Nothing was changed");
                 return (int)ExitCode.Done;
             }
-            if (!settings.Save(proposal.Text, proposal.WasDigest, isForDaemon: true)) throw Outdated(settings);
+            if (!settings.Save(proposal.Text, proposal.WasDigest, isForDaemon: true, keepsProposal: true)) throw Outdated(settings);
             screen.Note(Printable.Text($"Saved {settings.Path}; the previous file is {settings.Path}.before"));
-            return await ServiceCommand.UpdateAsync(globals, parse, joins: false, cancellation) ? (int)ExitCode.Done : await globals.SendAsync(parse, RequestForms.Request(CommandNames.Reload), cancellation);
+            try
+            {
+                return await ServiceCommand.UpdateAsync(globals, parse, joins: false, cancellation) ? (int)ExitCode.Done : await globals.SendAsync(parse, RequestForms.Request(CommandNames.Reload), cancellation);
+            }
+            // The dashboard goes on when the proposal is gone. A reload or restart after that would end what it has started.
+            finally { settings.Drop(proposal); }
         });
         return command;
     }

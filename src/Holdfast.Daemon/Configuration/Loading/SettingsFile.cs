@@ -88,10 +88,11 @@ internal sealed class SettingsFile(ConfigSources sources)
     /// <param name="text">The text; it was checked.</param>
     /// <param name="wasDigest">Digest of the text it was made from.</param>
     /// <param name="isForDaemon">Whether an administrator saves it for a daemon that may be another user, which then reads it by its group.</param>
+    /// <param name="keepsProposal">Whether the caller drops the proposal later.</param>
     /// <returns>False, and nothing is changed, when the file has another content by now.</returns>
     /// <exception cref="IOException">It could not be written.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not.</exception>
-    public bool Save(string text, string wasDigest, bool isForDaemon = false)
+    public bool Save(string text, string wasDigest, bool isForDaemon = false, bool keepsProposal = false)
     {
         lock (_gate)
         {
@@ -109,9 +110,15 @@ internal sealed class SettingsFile(ConfigSources sources)
                 Replace(Path, text, group);
             }
             // A state directory that does not exist yet has none.
-            if (File.Exists(_proposal)) File.Delete(_proposal);
+            if (!keepsProposal && File.Exists(_proposal)) File.Delete(_proposal);
             return true;
         }
+    }
+
+    /// <summary>Drops a proposal, unless a later one has replaced it.</summary>
+    public void Drop(SettingsProposal proposal)
+    {
+        if (Proposal()?.Digest == proposal.Digest) File.Delete(_proposal);
     }
 
     /// <summary>Keeps a text as a proposal, for <c>holdfast config apply</c>. One that is equal to the file withdraws the proposal.</summary>
