@@ -99,8 +99,12 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
 
         await _cluster.Machines[Rented].RunAsync($"/usr/bin/python3 -c '{SelfPlay.WithoutMoves}' {games}/tournament.db");
         await WatchAsync("games without moves to have two copies", () => _cluster.HasTwoCopiesAsync(Rented, "tournament.db"));
-        await SayAsync("run", "merge");
-        Assert.Contains("has no rows in game_moves", await FindingsAsync(), StringComparison.Ordinal);
+        // The first copies may have been made before the games were written.
+        await WatchAsync("them to be reported by a merge", async () =>
+        {
+            await _cluster.Hub.RunAsync("run", "merge");
+            return (await FindingsAsync()).Contains("has no rows in game_moves", StringComparison.Ordinal);
+        });
 
         // Both are then above their max-full, and keep their min-free.
         static string Fill(string disk, long left) => $"fallocate -l $(($(df -B1 --output=avail {disk} | tail -n 1) - {left})) {disk}/filler";
