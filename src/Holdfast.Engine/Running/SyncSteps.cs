@@ -194,7 +194,9 @@ internal sealed class SyncSteps(
     {
         // One question about an emptied source is enough.
         var findings = plan.Findings.Where(one => one.Code != EmptySource.Code).Concat(plan.FirstRun?.Findings ?? []);
-        await ReportAsync(request.Scope, findings, cancellation);
+        // Nor does that source show that files which have failed before are no longer needed.
+        var isEmptied = facts.SourceFiles == 0 && held.Refusals.Any(one => one.Reason == RunReasons.EmptySource);
+        await ReportAsync(isEmptied ? Scope.Of([]) : request.Scope, findings, cancellation);
         var run = _run.Counted(Recorder.Tally).NeedingApproval(held.Refusals, held.Digest);
         // Approving that new work is saved must not let the rest of the backup expire.
         var vanished = request.ExpiresDeleted ? PlanGuard.CheckVanished(facts, request.Guards) : null;

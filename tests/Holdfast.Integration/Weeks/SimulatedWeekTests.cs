@@ -105,6 +105,12 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
         Assert.Empty(failures);
     }
 
+    [Theory]
+    [InlineData(303273)]
+    [InlineData(303305)]
+    [Trait("lane", "slow")]
+    public Task The_status_is_true_in_weeks_in_which_it_once_was_not(int seed) => SimulateAsync(seed);
+
     private async Task SimulateAsync(int seed)
     {
         var chance = new Random(seed);

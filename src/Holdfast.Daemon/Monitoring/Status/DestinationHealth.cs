@@ -71,7 +71,7 @@ internal sealed record DestinationHealth(string Store, RunPast Past, SteadyTime 
             // The next run continues an interrupted one.
             if (failed.Reasons.HasFlag(RunReasons.Interrupted)) return true;
             // Whether the source can be read now is known from itself, and from the runs to other destinations.
-            return Absence is not null && failed.Reasons.HasFlag(RunReasons.SourceError);
+            return Absence is not null && (failed.Reasons & (RunReasons.SourceError | RunReasons.MarkerMissing)) != 0;
         }
     }
 
