@@ -134,57 +134,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public T? GetCapability<T>()
         where T : class => typeof(T) == typeof(IRemoteStore) ? past.Store.GetCapability<T>() : this as T;
 
-    public async IAsyncEnumerable<Entry> ListAsync(
-        ListRequest listing,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
-    {
-        // A count runs beside the listing that is copied, and must not disturb what that one notes.
-        if (!listing.IsForTotals)
-        {
-            Deleted = 0;
-            _links.Clear();
-        }
-        var open = new Stack<TreePath>();
-        var scope = Scope.Of([
-            new ScopeItem(request.Path, true),
-            .. IncludesTop && !request.IsWhole ? [new ScopeItem(request.Top, false)] : Array.Empty<ScopeItem>(),
-            .. Logs.Select(log => new ScopeItem(Inside(log), false)),
-        ]);
-        var entries = listing.IsForTotals
-            ? past.EstimateAsync(scope, cancellation)
-            : past.ListAsync(scope, willOpen: true, cancellation);
-        await foreach (var entry in entries)
-        {
-            if (
-                entry.Path == request.Top
-                    ? !IncludesTop
-                    : entry.Path != request.Path
-                        && !entry.Path.IsBelow(request.Path)
-                        && !Logs.Any(log => Inside(log) == entry.Path)
-            )
-                continue;
-            while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
-                open.Pop();
-            var above = open.TryPeek(out var known) ? known : _base;
-            if (entry.Path.Depth > above.Depth + 1)
-            {
-                foreach (var path in entry.Path.Parent.AndAbove().TakeWhile(path => path != above).Reverse())
-                {
-                    open.Push(path);
-                    if (
-                        await ShowAsync(await DirectoryAsync(path, entry, cancellation), listing, cancellation) is
-                        { } directory
-                    )
-                        yield return directory;
-                }
-            }
-            if (entry.IsDirectory)
-                open.Push(entry.Path);
-            if (await ShowAsync(entry, listing, cancellation) is { } shown)
-                yield return shown;
-        }
-    }
+    public IAsyncEnumerable<Entry> ListAsync(ListRequest listing, CancellationToken cancellation) =>
+        request is { IsAddition: true, Covered.Count: > 0 }
+            ? ListAddedAsync(listing, cancellation)
+            : ListSelectedAsync(listing, cancellation);
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
         await past.StatAsync(Inside(path), cancellation) is { } entry
@@ -266,6 +219,82 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             ? TreePath.Trusted([.. request.Path.Bytes, .. path.Bytes[file.Bytes.Length..]])
         : _base.IsRoot ? path
         : SourceList.Join(_base, path);
+
+    // An earlier copy decides whether a directory existed, so this one lists it only around what it adds.
+    private async IAsyncEnumerable<Entry> ListAddedAsync(
+        ListRequest listing,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var waiting = new List<Entry>();
+        await foreach (var entry in ListSelectedAsync(listing, cancellation))
+        {
+            waiting.RemoveAll(directory => !entry.Path.IsBelow(directory.Path));
+            waiting.Add(entry);
+            if (
+                entry.IsDirectory
+                && Inside(entry.Path) is var path
+                && path.IsBelow(request.Path)
+                && request.IsCovered(path, entry)
+            )
+                continue;
+            foreach (var needed in waiting)
+                yield return needed;
+            waiting.Clear();
+        }
+    }
+
+    private async IAsyncEnumerable<Entry> ListSelectedAsync(
+        ListRequest listing,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        // A count runs beside the listing that is copied, and must not disturb what that one notes.
+        if (!listing.IsForTotals)
+        {
+            Deleted = 0;
+            _links.Clear();
+        }
+        var open = new Stack<TreePath>();
+        var scope = Scope.Of([
+            new ScopeItem(request.Path, true),
+            .. IncludesTop && !request.IsWhole ? [new ScopeItem(request.Top, false)] : Array.Empty<ScopeItem>(),
+            .. Logs.Select(log => new ScopeItem(Inside(log), false)),
+        ]);
+        var entries = listing.IsForTotals
+            ? past.EstimateAsync(scope, cancellation)
+            : past.ListAsync(scope, willOpen: true, cancellation);
+        await foreach (var entry in entries)
+        {
+            if (
+                entry.Path == request.Top
+                    ? !IncludesTop
+                    : entry.Path != request.Path
+                        && !entry.Path.IsBelow(request.Path)
+                        && !Logs.Any(log => Inside(log) == entry.Path)
+            )
+                continue;
+            while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
+                open.Pop();
+            var above = open.TryPeek(out var known) ? known : _base;
+            if (entry.Path.Depth > above.Depth + 1)
+            {
+                foreach (var path in entry.Path.Parent.AndAbove().TakeWhile(path => path != above).Reverse())
+                {
+                    open.Push(path);
+                    if (
+                        await ShowAsync(await DirectoryAsync(path, entry, cancellation), listing, cancellation) is
+                        { } directory
+                    )
+                        yield return directory;
+                }
+            }
+            if (entry.IsDirectory)
+                open.Push(entry.Path);
+            if (await ShowAsync(entry, listing, cancellation) is { } shown)
+                yield return shown;
+        }
+    }
 
     private void NoteUnreadable(TreePath path, StoreException error) =>
         _unreadable[path] = new UnreadableFile(Inside(path), error);

@@ -135,6 +135,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [InlineData("100")]
     [InlineData("302")]
     [InlineData("13")]
+    [InlineData("330591")]
     [InlineData(null, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     public void A_source_is_restored_from_the_right_one_of_several_copies(string? seed) =>
