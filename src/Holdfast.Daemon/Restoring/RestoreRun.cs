@@ -223,6 +223,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             new HashSet<TreePath>()
         );
         var (empty, open, hasFiles) = (new HashSet<TreePath>(), new List<TreePath>(), false);
+        var replaces = request is { Force: true, Updates: false };
         var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
@@ -259,7 +260,10 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 continue;
             var why = await stale.RefuseAsync(
                 path,
-                async other => await past.StatAsync(other, cancellation) is not null,
+                async other =>
+                    replaces
+                        ? await past.StatAsync(other, cancellation) is not null
+                        : await stale.IsAsInAsync(past, other, cancellation),
                 async () => await past.OpenReadAsync(entry, cancellation),
                 cancellation
             );
@@ -272,7 +276,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 var (log, why) in stale.RefuseLogsAsync(
                     past,
                     scope,
-                    path => request is { Force: true, Updates: false } && !refused.ContainsKey(path),
+                    path => replaces && !refused.ContainsKey(path),
                     cancellation
                 )
             )

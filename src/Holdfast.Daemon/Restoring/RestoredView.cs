@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -98,6 +99,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
 
     /// <summary>Whether any file that was read is the copy of an object with headers of its own.</summary>
     public bool HasHeaders => _hasHeaders;
+
+    /// <summary>The first listed database that has a log as a separate file; null for none.</summary>
+    public TreePath? WithSeparateLog { get; private set; }
 
     /// <summary>Number of files in the last listing that their source had lost.</summary>
     public long Deleted { get; private set; }
@@ -349,6 +353,12 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
             CountLink(entry, path);
         }
+        if (
+            WithSeparateLog is null
+            && entry is { IsFile: true, Size: > DatabaseFiles.LogHeaderSize }
+            && path.Name.EndsWith(DatabaseFiles.Log)
+        )
+            WithSeparateLog = DatabaseFiles.OwnerOf(path);
         entry = await DeletedAccess.LimitAsync(await WithOwnersAsync(entry, cancellation), cancellation);
         entry = await KeepAccessAsync(entry, path, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };

@@ -288,6 +288,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     .Take(MaxLeft)
                     .Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
+                .. past.WithSeparateLog is { } database ? [MayBeTorn(database)] : Array.Empty<Finding>(),
                 .. await SnapshotFindings.OfDeletedAsync(saved.Tree, request, past.Deleted, state, cancellation),
                 .. SnapshotFindings.Of(
                     saved.Tree,
@@ -499,6 +500,15 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Severity.Info,
             request.Path,
             "files have no Content-Type and other headers of objects; a restore to a bucket brings them back"
+        );
+
+    private static Finding MayBeTorn(TreePath database) =>
+        new(
+            SnapshotFindings.Note,
+            Severity.Info,
+            database,
+            "it was saved apart from its log, as restic does, so a database that was in use can be damaged",
+            "check each such database with SQLite's PRAGMA integrity_check"
         );
 
     private static Finding ChangedSince(TreePath path, string store, bool isServerVersion) =>

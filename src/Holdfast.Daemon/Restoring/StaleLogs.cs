@@ -62,8 +62,20 @@ internal sealed class StaleLogs(IStore store)
             if (await store.StatAsync(name, cancellation) is { } file && await IsOpenDatabaseAsync(file, cancellation))
                 return true;
         }
-        return false;
+        // A program keeps its log open also if the database was deleted.
+        var log = DatabaseFiles.Beside(DatabaseFiles.OwnerOf(path) ?? path, DatabaseFiles.Log);
+        return log.Name.Length <= MaxName
+            && store.GetCapability<IMetadataStore>() is { } files
+            && await store.StatAsync(log, cancellation) is { IsFile: true }
+            && await files.HasWritersAsync(log, cancellation);
     }
+
+    /// <summary>Whether a file of the store has the size and time of the one that is restored under its name.</summary>
+    public async ValueTask<bool> IsAsInAsync(IStore past, TreePath path, CancellationToken cancellation) =>
+        await past.StatAsync(path, cancellation) is { IsFile: true } saved
+        && await store.StatAsync(path, cancellation) is { } there
+        && saved.Size == there.Size
+        && store.Facts.Fidelity.SameMtime(saved.Mtime, there.Mtime);
 
     /// <summary>Whether a program can write to a database. With a rollback journal, no file beside it shows that.</summary>
     public async ValueTask<bool> IsOpenDatabaseAsync(Entry file, CancellationToken cancellation) =>
@@ -106,13 +118,7 @@ internal sealed class StaleLogs(IStore store)
         }
 
         async ValueTask<bool> BelongsAsync(TreePath database) =>
-            (before.Contains(database) && isReplaced(database))
-            || (
-                await past.StatAsync(database, cancellation) is { IsFile: true } saved
-                && await store.StatAsync(database, cancellation) is { } there
-                && saved.Size == there.Size
-                && store.Facts.Fidelity.SameMtime(saved.Mtime, there.Mtime)
-            );
+            (before.Contains(database) && isReplaced(database)) || await IsAsInAsync(past, database, cancellation);
     }
 
     /// <summary>The database whose log or journal has this name; null for other names.</summary>

@@ -74,17 +74,7 @@ public sealed class StaleLogTests
     public async Task No_file_of_an_open_database_is_replaced(string path, string option)
     {
         using var lab = new CliFixture();
-        await File.WriteAllTextAsync(lab.ConfigFile, """
-            stores:
-              lab: { kind: local, path: lab, databases: as-files }
-              copy: { kind: local, path: copy }
-            jobs:
-              backup: { kind: backup, from: lab, to: [copy] }
-            """, Cancellation);
-        var database = lab.Source("app.db");
-        Crash(database);
-        (await lab.RunAsync("run")).Ended(0);
-        Crash(database, "UPDATE work SET \"'old'\" = 'new'");
+        var database = await SaveSeparatelyAsync(lab);
         string Files() => Shell.Run("stat -c '%n %i' \"$1\"*", database);
         var before = Files();
 
@@ -93,6 +83,33 @@ public sealed class StaleLogTests
 
         Assert.Equal(before, Files());
         Assert.Equal("new", Sql(database, "SELECT * FROM work"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(false, "--update")]
+    [InlineData(true, "--force")]
+    public async Task A_deleted_database_is_not_restored_beside_a_later_log_that_stays(bool isOpen, params string[] options)
+    {
+        using var lab = new CliFixture();
+        var database = await SaveSeparatelyAsync(lab);
+        File.Delete(database);
+
+        using (isOpen ? File.Open($"{database}-wal", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite) : null)
+            (await lab.RunAsync(["restore", "lab:.", "--at", "1", .. options])).Ended(1);
+
+        Assert.False(File.Exists(database));
+    }
+
+    [Fact]
+    public async Task A_database_that_was_saved_apart_from_its_log_comes_with_advice()
+    {
+        using var lab = new CliFixture();
+        await SaveSeparatelyAsync(lab);
+
+        var restored = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--to", "./back")).Ended(0);
+
+        Assert.Contains("app.db: it was saved apart from its log", restored.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,6 +194,23 @@ public sealed class StaleLogTests
         Shell.Run("mv \"$2\"/app.db* \"$1\"", lab.Source(""), lab.Directory);
         (await lab.RunAsync("restore", "lab:.", "--update")).Ended(0);
         Assert.Equal("newer", Sql(lab.Source("app.db"), "SELECT * FROM work"));
+    }
+
+    // Saves a database and its log as two files, and then adds a commit to the log.
+    private static async Task<string> SaveSeparatelyAsync(CliFixture lab)
+    {
+        await File.WriteAllTextAsync(lab.ConfigFile, """
+            stores:
+              lab: { kind: local, path: lab, databases: as-files }
+              copy: { kind: local, path: copy }
+            jobs:
+              backup: { kind: backup, from: lab, to: [copy] }
+            """, Cancellation);
+        var database = lab.Source("app.db");
+        Crash(database);
+        (await lab.RunAsync("run")).Ended(0);
+        Crash(database, "UPDATE work SET \"'old'\" = 'new'");
+        return database;
     }
 
     // Leaves the last commit in the log. By default it creates the only table.

@@ -684,6 +684,17 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_says_when_it_copies_a_file_that_no_backup_has_from_the_source()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        Write("home/photos/new.jpg", "unsaved");
+
+        var answer = await RunAsync("restore", "photos/new.jpg", "--to", "./back");
+
+        Assert.Contains("copied from the source itself", answer.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_directory_beside_the_copies_takes_restores_again_and_again()
     {
         await SucceedAsync("backup", "photos", "../mnt/disk");

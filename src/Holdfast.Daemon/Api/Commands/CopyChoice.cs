@@ -171,9 +171,10 @@ internal static class CopyChoice
             && !copies.Exists(copy => copy.HasSource)
             && await IsThereAsync(call, store, request.Path, cancellation)
             && !await HasLostFilesAsync(call, store, request.Path, cancellation);
-        if (isThere && copies.Exists(copy => copy.Part is null))
+        var recorded = copies.Where(copy => copy.Part is not null).Select(copy => copy.Store);
+        if (isThere && finder.Destinations(store).Except([.. recorded, place]).ToList() is [_, ..] searched)
             await call.Sink.ErrorAsync(
-                $"No backup of {store}:{request.Path} was found in {string.Join(", ", copies.Where(copy => copy.Part is null).Select(copy => copy.Store))}, so it is copied from the source itself",
+                $"No backup of {store}:{request.Path} was found in {string.Join(", ", searched)}, so it is copied from the source itself",
                 cancellation
             );
         var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
