@@ -508,7 +508,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Severity.Info,
             database,
             "it was saved apart from its log, as restic does, so a database that was in use can be damaged",
-            "check each such database with SQLite's PRAGMA integrity_check"
+            "check each such database with SQLite's integrity_check"
         );
 
     private static Finding ChangedSince(TreePath path, string store, bool isServerVersion) =>
