@@ -219,7 +219,7 @@ public sealed class CaptureSite : IDisposable
         CheckReadable([.. DatabaseFiles.Journal]);
     }
 
-    // SQLite gives a log the owner and mode of its database. If it has the same ACL, who may read the copy may then read the log too.
+    // SQLite gives a log the owner and mode of its database. With the same ACL too, everyone who can read the database can read the log.
     private int? HoldLogLike(in StatX database)
     {
         if (OpenBeside(Encoding.ASCII.GetString(DatabaseFiles.Log)) is not (>= 0 and var number)) return null;

@@ -44,7 +44,7 @@ internal static class ConfigApply
             {
                 return await ServiceCommand.UpdateAsync(globals, parse, joins: false, cancellation) ? (int)ExitCode.Done : await globals.SendAsync(parse, RequestForms.Request(CommandNames.Reload), cancellation);
             }
-            // The dashboard goes on when the proposal is gone. A reload or restart after that would end what it has started.
+            // Delete the proposal last: the dashboard waits for that before it starts a restore, which a reload would interrupt.
             finally { settings.Drop(proposal); }
         });
         return command;

@@ -224,7 +224,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         : _base.IsRoot ? path
         : SourceList.Join(_base, path);
 
-    // An earlier copy decides whether a directory existed, so this one lists it only around what it adds.
+    // The first copy decides which directories existed. This one lists them only as parents of the files that it adds.
     private async IAsyncEnumerable<Entry> ListAddedAsync(
         ListRequest listing,
         [EnumeratorCancellation] CancellationToken cancellation

@@ -11,6 +11,14 @@ public sealed class StaleLogTests
 {
     private const string NewWork = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'new' AS text";
 
+    private const string AsFiles = """
+        stores:
+          lab: { kind: local, path: lab, databases: as-files }
+          copy: { kind: local, path: copy }
+        jobs:
+          backup: { kind: backup, from: lab, to: [copy] }
+        """;
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -124,7 +132,7 @@ public sealed class StaleLogTests
         var restore = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--exact")).Ended(0);
 
         using (File.Open(lab.Source("app.db"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
-            (await lab.RunAsync("undo", Regex.Match(restore.Output, @"\d{8}-\d{6}-[0-9a-f]{4}").Value, "--force")).Ended(1);
+            (await lab.RunAsync("undo", RunOf(restore), "--force")).Ended(1);
 
         Assert.Equal("new", Sql(lab.Source("app.db"), "SELECT * FROM work"));
     }
@@ -133,13 +141,7 @@ public sealed class StaleLogTests
     public async Task A_log_is_restored_with_its_database_and_beside_no_other()
     {
         using var lab = new CliFixture();
-        await File.WriteAllTextAsync(lab.ConfigFile, """
-            stores:
-              lab: { kind: local, path: lab, databases: as-files }
-              copy: { kind: local, path: copy }
-            jobs:
-              backup: { kind: backup, from: lab, to: [copy] }
-            """, Cancellation);
+        await File.WriteAllTextAsync(lab.ConfigFile, AsFiles, Cancellation);
         Crash(lab.Source("app.db"));
         (await lab.RunAsync("run")).Ended(0);
         Shell.Run("rm \"$1\"*", lab.Source("app.db"));
@@ -169,7 +171,7 @@ public sealed class StaleLogTests
         var exact = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--exact")).Ended(0);
         if (isReplaced) Sql(lab.Source("app.db"), NewWork);
 
-        (await lab.RunAsync("undo", Regex.Match(exact.Output, @"\d{8}-\d{6}-[0-9a-f]{4}").Value)).Ended(code);
+        (await lab.RunAsync("undo", RunOf(exact))).Ended(code);
 
         Assert.Equal(expected, Sql(lab.Source("app.db"), "SELECT * FROM work"));
     }
@@ -199,13 +201,7 @@ public sealed class StaleLogTests
     // Saves a database and its log as two files, and then adds a commit to the log.
     private static async Task<string> SaveSeparatelyAsync(CliFixture lab)
     {
-        await File.WriteAllTextAsync(lab.ConfigFile, """
-            stores:
-              lab: { kind: local, path: lab, databases: as-files }
-              copy: { kind: local, path: copy }
-            jobs:
-              backup: { kind: backup, from: lab, to: [copy] }
-            """, Cancellation);
+        await File.WriteAllTextAsync(lab.ConfigFile, AsFiles, Cancellation);
         var database = lab.Source("app.db");
         Crash(database);
         (await lab.RunAsync("run")).Ended(0);
@@ -216,6 +212,8 @@ public sealed class StaleLogTests
     // Leaves the last commit in the log. By default it creates the only table.
     private static void Crash(string file, string sql = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'old'") =>
         Shell.Run("sqlite3 \"$1\" '.dbconfig no_ckpt_on_close on' \"$2\"", file, sql);
+
+    private static string RunOf(Answer answer) => Regex.Match(answer.Output, @"\d{8}-\d{6}-[0-9a-f]{4}").Value;
 
     private static string Sql(string file, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", file, sql).Trim();
 

@@ -180,7 +180,7 @@ internal static class RestoreTargets
         return false;
     }
 
-    // Only the record of a store of files tells which directories are those of others.
+    // Without a record of plain files, every directory in the store counts as part of the backup.
     private static async Task<bool> MayHaveCopiesAsync(
         IStateDb state,
         string store,
