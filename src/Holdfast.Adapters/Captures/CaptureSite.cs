@@ -20,6 +20,7 @@ public sealed class CaptureSite : IDisposable
     private const int WritableByAll = 0x02; // 0002
     private static readonly RestartingCalls Calls = new RestartingCalls(LinuxSystemCalls.Instance);
     private readonly List<IDisposable> _held = [];
+    private bool _hasOtherNames;
 
     private CaptureSite()
     {
@@ -72,6 +73,7 @@ public sealed class CaptureSite : IDisposable
         {
             var (file, directory) = site.Hold(root, path, inode);
             site.Staging = staging;
+            site.CheckOwn(DatabaseFiles.Log);
             if (!isConfined && Calls.GetEuid() == 0 && FindReader(file, directory) is { } reader)
                 throw new CaptureException(CaptureFault.Refused, string.Create(System.Globalization.CultureInfo.InvariantCulture,
                     $"can be changed by user or group {(reader.User == Nobody ? reader.Group : reader.User)}, and is not read as root on a kernel without Landlock; merging runs as the owner of the directory of the merged databases, so let a user own it who can read them all"));
@@ -115,7 +117,7 @@ public sealed class CaptureSite : IDisposable
     public bool IsSmall() => Calls.StatX(File, [], At.EmptyPath, EntryStat.Mask, out var stat) >= 0 && stat.Size <= DatabaseFiles.SmallBytes;
 
     /// <summary>Bytes of the log of the database; 0 if it has none.</summary>
-    public long LogSize() => Calls.StatX(Directory, [.. Name.Span, .. DatabaseFiles.Log], At.SymlinkNoFollow, EntryStat.Mask, out var stat) < 0 ? 0 : (long)stat.Size;
+    public long LogSize() => SizeOf(DatabaseFiles.Log);
 
     /// <summary>Free bytes on the disk of the database.</summary>
     /// <exception cref="CaptureException">They cannot be read.</exception>
@@ -143,6 +145,7 @@ public sealed class CaptureSite : IDisposable
     public bool SetAside(TimeProvider time, Action beat, bool canLock = false, bool isRescue = false)
     {
         ArgumentNullException.ThrowIfNull(time);
+        CheckOwn(DatabaseFiles.Journal);
         var copy = new UnlockedCopy(Calls, this, beat);
         try { return copy.Make(time, TimeSpan.FromSeconds(canLock ? 1 : 5), isRescue); }
         catch (IOException failure)
@@ -217,7 +220,18 @@ public sealed class CaptureSite : IDisposable
         PrivateLog = log is not null && IsDenied(DatabaseFiles.Log) ? log : null;
         if (PrivateLog is null) CheckReadable([.. DatabaseFiles.Log]);
         CheckReadable([.. DatabaseFiles.Journal]);
+        CheckOwn(DatabaseFiles.Log);
     }
+
+    // The database may have been changed under another name since a log or journal was left under this one.
+    private void CheckOwn(ReadOnlySpan<byte> suffix)
+    {
+        if (!_hasOtherNames || SizeOf(suffix) == 0) return;
+        if (OpenBeside(Encoding.ASCII.GetString(DatabaseFiles.Shared)) is not (>= 0 and var shared) || !IsAttached(shared))
+            throw new CaptureException(CaptureFault.Refused, $"has several hard links, and its file {Encoding.ASCII.GetString(suffix)} may be of another time; remove the other names, or open it under this one");
+    }
+
+    private long SizeOf(ReadOnlySpan<byte> suffix) => Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) < 0 ? 0 : (long)stat.Size;
 
     // SQLite gives a log the owner and mode of its database. With the same ACL too, everyone who can read the database can read the log.
     private int? HoldLogLike(in StatX database)
@@ -246,7 +260,7 @@ public sealed class CaptureSite : IDisposable
     // With more rights, a planted file would be read.
     private void CheckReadable(byte[] suffix)
     {
-        if (IsDenied(suffix) && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
+        if (IsDenied(suffix) && SizeOf(suffix) > 0)
             throw new CaptureException(CaptureFault.Refused, $"its file {Encoding.ASCII.GetString(suffix)} is closed to the user who reads the database; give it the owner, mode and ACL of the database, or let only root write to its directory");
     }
 
@@ -257,18 +271,20 @@ public sealed class CaptureSite : IDisposable
         _ = EntryStat.Of(Calls, file.Number, path, out var stat);
         _ = EntryStat.Of(Calls, directory.Number, path.Parent, out var above);
         if (stat.Type != FileType.Regular || stat.Inode != inode) throw new CaptureException(CaptureFault.Changed, "it was replaced by another file");
-        if (stat.Links > 1 && !isClosed) throw new CaptureException(CaptureFault.Refused, "has several hard links, so it is unclear which name its journal belongs to");
+        _hasOtherNames = stat.Links > 1;
         byte[][] suffixes = isClosed ? [] : [[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal], [.. DatabaseFiles.Shared]];
-        foreach (var suffix in suffixes) CheckBeside(directory, path, suffix);
+        foreach (var suffix in suffixes) CheckBeside(directory, path, stat, suffix);
         // Opened while we may: later it must never be closed, nor another one taken for it.
         using (var descriptorReopener = DescriptorReopener.Open(Calls)) File = Keep(descriptorReopener.Read(file, path)).Number;
         (Directory, Name) = (directory.Number, path.Name.ToArray());
         return (stat, above);
     }
 
-    private static void CheckBeside(Descriptor directory, TreePath path, byte[] suffix)
+    private static void CheckBeside(Descriptor directory, TreePath path, in StatX database, byte[] suffix)
     {
         SystemCallException.Check(EntryStat.Look(Calls, directory.Number, [.. path.Name, .. suffix], path, 0, out var found), "statx", path);
+        // 'cp -al' links all files of a database. SQLite gives them one owner and mode, which a planted secret does not have.
+        if (database.Links > 1 && found is { IsFile: true } && (found.Uid, found.Gid, found.Mode) == ((int)database.Uid, (int)database.Gid, database.Mode & Modes.O7777)) return;
         // A journal without a name is being deleted.
         if (found is not null and not { IsFile: true, Links: 0 or 1 })
             throw new CaptureException(CaptureFault.Refused, $"its file {Encoding.ASCII.GetString(suffix)} is not a regular file with a single name");

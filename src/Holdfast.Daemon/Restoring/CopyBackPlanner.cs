@@ -44,6 +44,9 @@ internal sealed class CopyBackPlanner(
 
     public required HashSet<TreePath> Databases { get; init; }
 
+    /// <summary>Files that are replaced even if they have the saved content.</summary>
+    public required HashSet<TreePath> Renewed { get; init; }
+
     public required HashSet<TreePath> Empty { get; init; }
 
     public required HashSet<TreePath> Standing { get; init; }
@@ -194,7 +197,7 @@ internal sealed class CopyBackPlanner(
     public void Finish(IPlanSink sink) => planner.Finish(Wrap(sink));
 
     private CopyBackSink Wrap(IPlanSink sink) =>
-        new(sink, refused, request.Force, common, metadata, findings) { Standing = Standing };
+        new(sink, refused, request.Force, common, metadata, findings) { Standing = Standing, Renewed = Renewed };
 
     private bool IsAsSaved(Entry saved, Entry there) =>
         common.SameMtime(saved.Mtime, there.Mtime)

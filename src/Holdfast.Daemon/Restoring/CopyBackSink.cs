@@ -16,8 +16,12 @@ internal sealed class CopyBackSink(
 {
     public required HashSet<TreePath> Standing { get; init; }
 
+    public required HashSet<TreePath> Renewed { get; init; }
+
     public void Add(Operation operation)
     {
+        if (operation.Kind == OperationKind.Replace && Renewed.Contains(operation.Path))
+            operation = operation with { CompareContent = false };
         if (operation.Kind == OperationKind.Adopt && Standing.Contains(operation.Path))
             operation = operation with { CompareContent = false };
         if (

@@ -146,6 +146,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     public IEnumerable<string> Destinations(string store) =>
         Copying(store).SelectMany(job => job.To).Where(to => to != store).Distinct(StringComparer.Ordinal);
 
+    /// <summary>The destinations of its backup jobs.</summary>
+    public IEnumerable<string> Backups(string store) =>
+        Copying(store).Where(job => job.Kind == JobKind.Backup).SelectMany(job => job.To);
+
     /// <summary>Other stores with copies of what jobs copy to a store.</summary>
     public IEnumerable<string> Siblings(string store) =>
         config

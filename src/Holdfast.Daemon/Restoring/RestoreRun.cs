@@ -68,7 +68,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var unfinished = await UnfinishedAsync(to, earlier, cancellation);
         var metadata = new RestoredMetadata(state, past, to, request, unfinished);
-        var (refused, databases, empty) = await PrepareAsync(
+        var (refused, databases, renewed, empty) = await PrepareAsync(
             past,
             to,
             scope,
@@ -111,6 +111,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 Extra = extra,
                 IsEarlier = past is RestoredView view && await view.Past.Tree.IsEarlierAsync(cancellation),
                 Databases = databases,
+                Renewed = renewed,
                 Empty = empty,
                 Standing = standing,
                 Examined = await ExamineAsync(to, scope, cancellation),
@@ -201,11 +202,13 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         return result with { Failed = [.. failed, .. links.Select(link => link.Path)], FailedLinks = links.Count };
     }
 
-    // Finds the databases and logs that must not be restored, the databases that are there with logs, and the directories without files.
+    // Finds the databases and logs that must not be restored, the databases that are there with logs,
+    // those whose logs are replaced, and the directories without files.
     // Removes placeholders, so that real directories are created in their place.
     private static async ValueTask<(
         Dictionary<TreePath, string> Refused,
         HashSet<TreePath> Databases,
+        HashSet<TreePath> Renewed,
         HashSet<TreePath> Empty
     )> PrepareAsync(
         IStore past,
@@ -223,6 +226,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             new HashSet<TreePath>()
         );
         var (empty, open, hasFiles) = (new HashSet<TreePath>(), new List<TreePath>(), false);
+        var renewed = new HashSet<TreePath>();
         var replaces = request is { Force: true, Updates: false };
         var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
@@ -258,6 +262,14 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 databases.Add(path);
             if (await past.StatAsync(path, cancellation) is not { IsFile: true } entry)
                 continue;
+            // A log in the trash is of use only with its database, which the next program to open it changes.
+            if (
+                replaces
+                && databases.Contains(path)
+                && StaleLogs.DatabaseOf(there.Path) == path
+                && !await stale.IsAsInAsync(past, there.Path, cancellation)
+            )
+                renewed.Add(path);
             var why = await stale.RefuseAsync(
                 path,
                 async other =>
@@ -287,7 +299,9 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             refused.Remove(path);
         foreach (var part in open.SelectMany(DatabaseFiles.LogsOf))
             refused.TryAdd(part.Sign, StaleLogs.InUse);
-        return (refused, databases, empty);
+        await foreach (var (path, why) in stale.RefuseDeletedAsync(past, scope, cancellation))
+            refused[path] = why;
+        return (refused, databases, renewed, empty);
     }
 
     private static async Task<Dictionary<TreePath, Entry>> ExamineAsync(

@@ -68,8 +68,8 @@ internal sealed class RestoredMetadata(
             report(Finding.Malformed(source.Path));
         if (request.IsOfBackup && operation.Kind == OperationKind.Replace && IsListOfDisks(source.Path))
             report(OtherDisks(source.Path));
-        if (source.Saved is { IsTorn: true })
-            report(Torn(source.Path));
+        if (source.Saved is { IsTorn: true } torn)
+            report(Torn(source.Path, torn.HadLog));
         else if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
             report(CutOff(source.Path));
         // A later run that has seen it in the source has recorded its status time.
@@ -282,12 +282,14 @@ internal sealed class RestoredMetadata(
             "check it with 'findmnt --verify', and the network settings too; the replaced files are in the trash"
         );
 
-    private static Finding Torn(TreePath path) =>
+    private static Finding Torn(TreePath path, bool isDatabase) =>
         new(
             SnapshotRestore.Attributes,
             Severity.Warning,
             path,
-            "it kept changing while it was saved, and may be inconsistent",
+            isDatabase
+                ? "its log was missing when it was saved, so it may lack commits"
+                : "it kept changing while it was saved, and may be inconsistent",
             "check it with its application; 'holdfast versions' lists earlier ones"
         );
 

@@ -100,8 +100,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Whether any file that was read is the copy of an object with headers of its own.</summary>
     public bool HasHeaders => _hasHeaders;
 
-    /// <summary>The first listed database that has a log as a separate file; null for none.</summary>
-    public TreePath? WithSeparateLog { get; private set; }
+    /// <summary>Listed files that may be databases which were saved as ordinary files.</summary>
+    public HashSet<TreePath> Databases { get; } = [];
 
     /// <summary>Number of files in the last listing that their source had lost.</summary>
     public long Deleted { get; private set; }
@@ -353,12 +353,14 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
             CountLink(entry, path);
         }
-        if (
-            WithSeparateLog is null
-            && entry is { IsFile: true, Size: > DatabaseFiles.LogHeaderSize }
-            && path.Name.EndsWith(DatabaseFiles.Log)
+        if (entry.IsFile && DatabaseFiles.OwnerOf(path) is { } database)
+            Databases.Add(database);
+        else if (
+            entry.IsFile
+            && DatabaseFiles.HasEnding(path.Name)
+            && past.Tree.Parts.Any(part => part.Copy.IsOfOtherProgram)
         )
-            WithSeparateLog = DatabaseFiles.OwnerOf(path);
+            Databases.Add(path);
         entry = await DeletedAccess.LimitAsync(await WithOwnersAsync(entry, cancellation), cancellation);
         entry = await KeepAccessAsync(entry, path, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };

@@ -245,6 +245,11 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         ).Where(one =>
             request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value)
         );
+        var unrestored = result.Left.Where(one => one.Severity > Severity.Info).Select(one => one.Path);
+        var databases = past
+            .Databases.Where(_ => result.Run.State is RunState.Succeeded or RunState.Partial)
+            .Except(unrestored.Concat(result.Failed).Select(path => DatabaseFiles.OwnerOf(path) ?? path))
+            .ToList();
         return result with
         {
             Hashes = await past.FindHashesAsync(result.Failed, cancellation),
@@ -288,7 +293,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     .Take(MaxLeft)
                     .Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
-                .. past.WithSeparateLog is { } database ? [MayBeTorn(database)] : Array.Empty<Finding>(),
+                .. await RestoredDatabases.CheckAsync(databases, to, time, cancellation),
                 .. await SnapshotFindings.OfDeletedAsync(saved.Tree, request, past.Deleted, state, cancellation),
                 .. SnapshotFindings.Of(
                     saved.Tree,
@@ -500,15 +505,6 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             Severity.Info,
             request.Path,
             "files have no Content-Type and other headers of objects; a restore to a bucket brings them back"
-        );
-
-    private static Finding MayBeTorn(TreePath database) =>
-        new(
-            SnapshotFindings.Note,
-            Severity.Info,
-            database,
-            "it was saved apart from its log, as restic does, so a database that was in use can be damaged",
-            "check each such database with SQLite's integrity_check"
         );
 
     private static Finding ChangedSince(TreePath path, string store, bool isServerVersion) =>

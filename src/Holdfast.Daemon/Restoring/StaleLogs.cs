@@ -70,6 +70,31 @@ internal sealed class StaleLogs(IStore store)
             && await files.HasWritersAsync(log, cancellation);
     }
 
+    /// <summary>The files of saved databases whose deleted originals a program still has open, with the reasons.</summary>
+    public async IAsyncEnumerable<(TreePath Path, string Reason)> RefuseDeletedAsync(
+        IStore past,
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        if (store.GetCapability<IPrivilegeStore>() is not { } local)
+            yield break;
+        foreach (var (path, process) in local.ListDeletedInUse())
+        {
+            if (
+                !scope.HasAllOf(path)
+                || await past.StatAsync(path, cancellation) is not { Size: > 0 }
+                || !await new StaleLogs(past).HasDatabaseAsync(path, cancellation)
+            )
+                continue;
+            var reason = FormattableString.Invariant(
+                $"process {process} still has the deleted database open, and would never write to the restored one; its files in /proc/{process}/fd may be newer than the backup. Stop it first"
+            );
+            foreach (var part in DatabaseFiles.LogsOf(path).Select(one => one.Sign).Prepend(path))
+                yield return (part, reason);
+        }
+    }
+
     /// <summary>Whether a file of the store has the size and time of the one that is restored under its name.</summary>
     public async ValueTask<bool> IsAsInAsync(IStore past, TreePath path, CancellationToken cancellation) =>
         await past.StatAsync(path, cancellation) is { IsFile: true } saved

@@ -17,6 +17,9 @@ public interface IPrivilegeStore
     /// <summary>The places inside the store for which <c>/etc/fstab</c> has a file system that is not mounted.</summary>
     IReadOnlyList<TreePath> ListMissingMounts();
 
+    /// <summary>The names of deleted files that a visible process still has open for writing, with its id.</summary>
+    IReadOnlyDictionary<TreePath, int> ListDeletedInUse();
+
     /// <summary>Whether an entry only stands for a btrfs subvolume. It is empty, and nothing can be created in it.</summary>
     bool IsPlaceholder(Entry entry);
 

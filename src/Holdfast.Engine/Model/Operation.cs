@@ -181,6 +181,9 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
     /// <summary>Whether it was done as far as it could be, and the next run shall look at the name again whatever it sees.</summary>
     public bool IsDue { get; init; }
 
+    /// <summary>Whether what was read is <see cref="UncopiedAttributes.Torn"/>.</summary>
+    public bool IsTorn => SourceRead is { } read && read.Uncopied.HasFlag(UncopiedAttributes.Torn);
+
     /// <summary>Whether what it is about is left to others from now on: the next run plans nothing for it.</summary>
     public bool IsGivenUp { get; init; }
 

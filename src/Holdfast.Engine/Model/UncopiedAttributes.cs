@@ -40,7 +40,10 @@ public enum UncopiedAttributes
     /// <summary>In records: a check has read other content in the source, although nothing has written to it.</summary>
     SourceDiffers = 256,
 
-    /// <summary>In records: the file kept changing while it was read, so its content is a mixture of several moments.</summary>
+    /// <summary>
+    /// In records: the file kept changing while it was read, so its content is a mixture of several moments.
+    /// With <see cref="HadLog"/>: its log was not beside it, so its content lacks the last commits.
+    /// </summary>
     Torn = 512,
 
     /// <summary>In records: the file was a database in WAL mode and in use, and its content includes the log.</summary>

@@ -69,7 +69,7 @@ public static class BaselineUpdates
                     operation.Path, kept.IsDirectory, kept with { Source = closed, Destination = Stamp.Of(copy) });
                 break;
             default:
-                if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began))
+                if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue || outcome.IsTorn ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began))
                 {
                     HasOtherNames = outcome.Written is { IsFile: true, Links: > 1 },
                     LinkedTo = operation.Kind == OperationKind.Link ? operation.From : null,

@@ -192,9 +192,15 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     // A torn copy is recorded, but its run has not saved the file.
     private static Outcome AsCounted(Outcome outcome) =>
-        outcome is { Kind: OutcomeKind.Done, SourceRead: { } read } && read.Uncopied.HasFlag(UncopiedAttributes.Torn)
-            ? outcome with { Kind = OutcomeKind.Failed, IsDue = false, Message = "it kept changing while it was read, so its copy may be inconsistent", Advice = Finding.BusyAdvice }
-            : outcome;
+        outcome is not { Kind: OutcomeKind.Done, IsTorn: true } ? outcome
+        : outcome.SourceRead!.Uncopied.HasFlag(UncopiedAttributes.HadLog) ? outcome with
+        {
+            Kind = OutcomeKind.Failed,
+            IsDue = false,
+            Message = "a program has this database open, but its log is not beside it, so its copy lacks the last commits",
+            Advice = "if the log was deleted, stop the program normally, which writes them to the database; if it uses another hard link or mounts only this file, save the directory that has the log",
+        }
+        : outcome with { Kind = OutcomeKind.Failed, IsDue = false, Message = "it kept changing while it was read, so its copy may be inconsistent", Advice = Finding.BusyAdvice };
 
     private void Count(Outcome outcome)
     {

@@ -22,7 +22,7 @@ public sealed class PlantedFileTests
     [InlineData("mkfifo \"$1-journal\"")]
     [InlineData("mkfifo \"$1-shm\"")]
     [InlineData("mkdir \"$1-journal\"")]
-    [InlineData("ln \"$1\" \"$1.second\"")]
+    [InlineData("ln \"$1\" \"$1.second\"; chmod 600 \"$2\"; ln \"$2\" \"$1-journal\"")]
     public async Task What_is_planted_beside_a_database_in_use_is_neither_followed_nor_waited_for(string plant)
     {
         using var lab = new CliFixture(", max-overwrite: none");
@@ -121,6 +121,79 @@ public sealed class PlantedFileTests
         if (isRead)
             Assert.Contains("held", Shell.Run("sqlite3 \"file:$1?immutable=1\" 'SELECT * FROM book'", lab.Copy("bank.db")), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("wal")]
+    [InlineData("delete")]
+    public async Task A_database_in_use_is_saved_after_its_directory_was_copied_with_hard_links(string mode)
+    {
+        using var lab = new CliFixture();
+        using var bank = Bank.Make(lab.Source("bank.db"), mode);
+        using var holder = await HoldAsync(lab.Source("bank.db"));
+        Shell.Run("cp -al \"$1\" \"$2/linked\"", lab.Source(""), lab.Directory);
+
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+
+        Assert.Contains("held", Rows(lab.Copy("bank.db")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_log_that_was_left_beside_another_name_of_a_database_is_not_applied()
+    {
+        using var lab = new CliFixture();
+        var original = Path.Combine(Directory.CreateDirectory(Path.Combine(lab.Directory, "app")).FullName, "bank.db");
+        using var bank = Bank.Make(original, "wal");
+        Shell.Run("sqlite3 \"$1\" '.dbconfig no_ckpt_on_close on' \"INSERT INTO book VALUES (1, 'old')\"", original);
+        Shell.Run("cp -l \"$1\"* \"$2\"; sqlite3 \"$1\" VACUUM", original, lab.Source(""));
+
+        (await lab.RunAsync("run", "mirror")).Ended(1);
+
+        Assert.Contains("may be of another time", (await lab.RunAsync("findings")).Output, StringComparison.Ordinal);
+        Assert.False(File.Exists(lab.Copy("bank.db")));
+    }
+
+    [Fact]
+    public async Task Runs_fail_for_as_long_as_a_program_writes_to_a_deleted_log()
+    {
+        using var lab = new CliFixture(", max-overwrite: none");
+        using var bank = Bank.Make(lab.Source("bank.db"), "wal");
+        using var holder = await HoldAsync(lab.Source("bank.db"));
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Shell.Run("rm \"$1\"-*", lab.Source("bank.db"));
+
+        for (var run = 0; run < 3; run++)
+            (await lab.RunAsync("run", "mirror")).Ended(1);
+
+        Assert.Contains("its log is not beside it", (await lab.RunAsync("findings")).Output, StringComparison.Ordinal);
+        var restored = (await lab.RunAsync("restore", "copy:bank.db", "--to", "./back")).Ended(1);
+        Assert.Contains("may lack commits", restored.Output, StringComparison.Ordinal);
+        holder.StandardInput.Close();
+        await holder.WaitForExitAsync(TestContext.Current.CancellationToken);
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Assert.Contains("held", Rows(lab.Copy("bank.db")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deleted_database_is_restored_only_after_its_program_has_ended()
+    {
+        using var lab = new CliFixture();
+        lab.Write("other", "file");
+        using var bank = Bank.Make(lab.Source("bank.db"), "wal");
+        using var holder = await HoldAsync(lab.Source("bank.db"));
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Shell.Run("rm \"$1\"*", lab.Source("bank.db"));
+
+        var refused = (await lab.RunAsync("restore", "lab:bank.db")).Ended(1);
+
+        Assert.Contains($"process {holder.Id} still has", refused.Output, StringComparison.Ordinal);
+        Assert.False(File.Exists(lab.Source("bank.db")));
+        holder.StandardInput.Close();
+        await holder.WaitForExitAsync(TestContext.Current.CancellationToken);
+        (await lab.RunAsync("restore", "lab:.")).Ended(0);
+        Assert.Contains("held", Rows(lab.Source("bank.db")), StringComparison.Ordinal);
+    }
+
+    private static string Rows(string copy) => Shell.Run("sqlite3 \"file:$1?immutable=1\" 'SELECT * FROM book'", copy);
 
     [Fact]
     public async Task A_directory_that_is_swapped_all_the_time_never_leads_elsewhere()

@@ -109,15 +109,40 @@ public sealed class StaleLogTests
         Assert.False(File.Exists(database));
     }
 
-    [Fact]
-    public async Task A_database_that_was_saved_apart_from_its_log_comes_with_advice()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_database_that_was_saved_apart_from_its_log_is_checked_and_left_as_it_is(bool isTorn)
     {
         using var lab = new CliFixture();
-        await SaveSeparatelyAsync(lab);
+        await File.WriteAllTextAsync(lab.ConfigFile, AsFiles, Cancellation);
+        var database = lab.Source("app.db");
+        Sql(database, NewWork);
+        var early = await File.ReadAllBytesAsync(database, Cancellation);
+        Sql(database, "CREATE TABLE more AS SELECT randomblob(100000)");
+        Crash(database, "INSERT INTO more VALUES (randomblob(10000))");
+        if (isTorn) await File.WriteAllBytesAsync(database, early, Cancellation);
+        (await lab.RunAsync("run")).Ended(0);
 
-        var restored = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--to", "./back")).Ended(0);
+        var restored = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--to", "./back")).Ended(isTorn ? 1 : 0);
 
-        Assert.Contains("app.db: it was saved apart from its log", restored.Output, StringComparison.Ordinal);
+        Assert.Equal(isTorn, restored.Output.Contains("Damaged: app.db:", StringComparison.Ordinal));
+        Assert.DoesNotContain("not checked", restored.Output, StringComparison.Ordinal);
+        const string Sums = "cd \"$1\"; cksum app.db*";
+        Assert.Equal(Shell.Run(Sums, lab.Source("")), Shell.Run(Sums, Path.Combine(lab.Directory, "back")));
+    }
+
+    [Fact]
+    public async Task A_restore_of_an_earlier_log_can_be_undone_after_the_database_was_opened()
+    {
+        using var lab = new CliFixture();
+        var database = await SaveSeparatelyAsync(lab);
+        var restore = (await lab.RunAsync("restore", "lab:app.db", "--at", "1", "--force")).Ended(0);
+        Assert.Equal("old", Sql(database, "SELECT * FROM work"));
+
+        (await lab.RunAsync("undo", RunOf(restore), "--force")).Ended(0);
+
+        Assert.Equal("new", Sql(database, "SELECT * FROM work"));
     }
 
     [Fact]

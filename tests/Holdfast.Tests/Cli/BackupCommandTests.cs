@@ -691,6 +691,7 @@ public sealed class BackupCommandTests : IDisposable
 
         var answer = await RunAsync("restore", "photos/new.jpg", "--to", "./back");
 
+        Assert.Equal(1, answer.ExitCode);
         Assert.Contains("copied from the source itself", answer.Error, StringComparison.Ordinal);
     }
 

@@ -36,9 +36,12 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
                 return new UnusedDatabaseReader(
                     reader, () => IsQuiet(reader), () => _changing[expected.Path] = reader.Entry.Inode, token => AskSqliteAsync(reader, token));
             var seen = Pairing.Pair(reader.Entry);
+            var lacksLog = LacksLog(reader);
             captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, expected.IsUncheckedDatabase, cancellation);
             if (captured is null) return reader;
             var after = Pairing.Pair(await reader.StatAsync(cancellation));
+            // A program that opens or closes the database has the lock without a log for a moment.
+            if (lacksLog && after.Mtime == seen.Mtime && LacksLog(reader)) seen = seen with { Uncopied = seen.Uncopied | UncopiedAttributes.Torn };
             await reader.DisposeAsync();
             return new CapturedReader(captured, seen, after, tree.Name);
         }
@@ -140,6 +143,13 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
                 && IsNothing(Pairing.Beside(reader.Entry.Path, DatabaseFiles.Journal));
         }
         catch (SystemCallException) { return false; }
+    }
+
+    // A program that has a database open in WAL mode always has a log.
+    private bool LacksLog(LocalContentReader reader)
+    {
+        var (start, length) = DatabaseFiles.Locks;
+        return HasLogFormat(reader) && reader.TestLock(start, length) > 0 && Pairing.Beside(reader.Entry.Path, DatabaseFiles.Log) is null;
     }
 
     // A state of a database in WAL mode can only be held while a program has it open.

@@ -24,6 +24,10 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
     public IReadOnlyList<TreePath> ListMissingMounts() => [.. MountPoints.MissingBelow(_tree.Calls, _tree.Root.Number)];
 
     /// <inheritdoc/>
+    public IReadOnlyDictionary<TreePath, int> ListDeletedInUse() =>
+        DeletedFiles.FindWritten(_tree.Calls, _tree.Root.Number);
+
+    /// <inheritdoc/>
     public bool IsPlaceholder(Entry entry) => Subvolumes.IsPlaceholder(_tree.Root, entry);
 
     /// <inheritdoc/>

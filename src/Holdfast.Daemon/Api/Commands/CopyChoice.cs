@@ -172,12 +172,16 @@ internal static class CopyChoice
             && await IsThereAsync(call, store, request.Path, cancellation)
             && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         var recorded = copies.Where(copy => copy.Part is not null).Select(copy => copy.Store);
-        if (isThere && finder.Destinations(store).Except([.. recorded, place]).ToList() is [_, ..] searched)
+        var searched = isThere ? finder.Destinations(store).Except([.. recorded, place]).ToList() : [];
+        if (searched.Count > 0)
             await call.Sink.ErrorAsync(
                 $"No backup of {store}:{request.Path} was found in {string.Join(", ", searched)}, so it is copied from the source itself",
                 cancellation
             );
         var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
+        // A test of the backup must not pass by reading the source.
+        if (finder.Backups(store).Intersect(searched).Any())
+            exit = RunHandler.Worse(exit, ExitCode.Failed);
         foreach (var archive in isThere ? FoundCopy.Archives(copies) : [])
         {
             var state = call.Services.State;
