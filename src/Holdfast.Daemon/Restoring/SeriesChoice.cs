@@ -120,11 +120,9 @@ internal static class SeriesChoice
         var found = new List<(RecordedCopy Copy, TreePath Path, bool HasFiles, bool IsPart)>();
         foreach (var part in parts)
         {
-            var (names, text) = (await NamesOfAsync(state, part, cancellation), $"/{path.Utf8}");
-            var name = names.PathOf(text)
-                ?? (await NamesOfAsync(state, part with { Found = null }, cancellation)).PathOf(text);
-            if (name is not { } inside)
+            if (await NameInAsync(state, part, path, cancellation) is not { } inside)
                 continue;
+            var names = await NamesOfAsync(state, part, cancellation);
             // The deleted files of a series are in another one.
             var hasFiles = part.Copy.IsSeries
                 ? await new SavedTree(state, [part]).HasFilesAsync(inside, cancellation)
@@ -139,6 +137,26 @@ internal static class SeriesChoice
             (one.Copy.Pair.Job != moment?.Snapshot?.Job, !one.HasFiles, one.IsPart, !one.Copy.IsOfJob)
         );
         return (best.Copy, best.Path);
+    }
+
+    /// <summary>The sources of all series that have ever had a path of that machine, with the name that it has in each.</summary>
+    public static async Task<List<StorePath>> WithMachinePathAsync(
+        IStateDb state,
+        IReadOnlyList<SavedPart> parts,
+        TreePath path,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<StorePath>();
+        foreach (var part in parts.Where(part => part.Copy.IsSeries).OrderBy(part => !part.Copy.IsOfJob))
+        {
+            if (
+                await NameInAsync(state, part, path, cancellation) is { } name
+                && await state.Snapshots.StatesOfAsync(part.Copy.Pair, name, cancellation).AnyAsync(cancellation)
+            )
+                found.Add(new StorePath(part.Copy.Source, name));
+        }
+        return [.. found.Distinct()];
     }
 
     /// <summary>Chooses for a directory of that machine which no job saved: the outermost sources that jobs had in it.</summary>
@@ -216,6 +234,15 @@ internal static class SeriesChoice
             .ToList();
         return (together, lists, [.. jobs.Except(together).Except(lists)]);
     }
+
+    private static async Task<TreePath?> NameInAsync(
+        IStateDb state,
+        SavedPart part,
+        TreePath path,
+        CancellationToken cancellation
+    ) =>
+        (await NamesOfAsync(state, part, cancellation)).PathOf($"/{path.Utf8}")
+        ?? (await NamesOfAsync(state, part with { Found = null }, cancellation)).PathOf($"/{path.Utf8}");
 
     private static async Task<RecordedNames> NamesOfAsync(
         IStateDb state,

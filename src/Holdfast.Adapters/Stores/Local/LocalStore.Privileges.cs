@@ -25,7 +25,7 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<TreePath, int> ListDeletedInUse() =>
-        DeletedFiles.FindWritten(_tree.Calls, _tree.Root.Number);
+        UnlinkedFiles.FindWritten(_tree.Calls, _tree.Root.Number);
 
     /// <inheritdoc/>
     public bool IsPlaceholder(Entry entry) => Subvolumes.IsPlaceholder(_tree.Root, entry);

@@ -61,6 +61,13 @@ internal static class BackupCall
             CommandNames.Diff => await command(call, cancellation),
             CommandNames.Restore when await SourcesBelow.FindAsync(call, cancellation) is { } sources =>
                 await sources.RestoreAsync(OfSavedPathAsync, call, cancellation),
+            CommandNames.Versions when await ForEachSeriesAsync(call, cancellation) is [_, _, ..] calls => await calls
+                .ToAsyncEnumerable()
+                .AggregateAsync(
+                    ExitCode.Done,
+                    async (worst, one, token) => RunHandler.Worse(worst, await command(one, token)),
+                    cancellation
+                ),
             _ => await OfSavedPathAsync(call, cancellation),
         };
         return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
@@ -70,6 +77,23 @@ internal static class BackupCall
                 await PastLinks.FollowAsync(await WithSavedPathAsync(one, one.Option("at"), token), token),
                 token
             );
+    }
+
+    // A path of the machine can have versions in the snapshots of jobs and in those of other programs.
+    private static async Task<List<CommandCall>> ForEachSeriesAsync(CommandCall call, CancellationToken cancellation)
+    {
+        if (await FindMachinePathAsync(call, null, cancellation) is not var ((store, path), copies, _))
+            return [];
+        var tree = await SavedTree.OpenAsync(call.Services.State, store, copies, null, cancellation);
+        return
+        [
+            .. from name in await SeriesChoice.WithMachinePathAsync(call.Services.State, tree.Parts, path, cancellation)
+            select call with
+            {
+                Request = call.Request with { Args = [name.Path.IsRoot ? "." : name.Path.Utf8!] },
+                Source = name.Store,
+            },
+        ];
     }
 
     /// <summary>The path of a call, if it is an absolute one of the backup's machine; with the jobs and the wanted moment.</summary>

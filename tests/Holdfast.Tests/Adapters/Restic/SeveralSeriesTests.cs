@@ -467,6 +467,20 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    public async Task With_only_the_repository_a_file_has_its_versions_of_restic_and_of_the_job()
+    {
+        Stage.Write("data/f", "first");
+        await _repository.ResticAsync("init");
+        await SaveWithResticAsync(Stage.Place("data"));
+        Stage.Write("data/f", "the second");
+        await RunAsync("backup");
+
+        var versions = BackupFixture.Rows(await WithBackupAsync("versions", Stage.Place("data/f"), "--json"));
+
+        Assert.Equal([10, 5], versions.Select(row => row.GetProperty("bytes").GetInt32()));
+    }
+
+    [Fact]
     public async Task restic_counts_under_the_name_of_the_machine_and_under_that_of_the_store()
     {
         _repository.Configure("", store: "snapshot-host: former");

@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Files;
 
 /// <summary>Finds deleted files that programs still have open.</summary>
-internal static class DeletedFiles
+internal static class UnlinkedFiles
 {
     private const int MaxPath = 4096;
     private const int WritableByOwner = 0x80; // 0200
