@@ -42,10 +42,14 @@ public sealed class DriveToCephTests(OldCeph old, NewCeph now, ITestOutputHelper
         var downloads = Downloads(lab);
         output.WriteLine($"{Rounds * Changes} changes of {expected.Count} files, {Rounds} kills, {downloads} downloads (HOLDFAST_SEED={seed})");
         foreach (var place in places) Assert.Equal(RcloneListing.Wanted(expected), RcloneListing.Listed(place.Endpoint, S3Place.AccessKey, S3Place.SecretKey, $"{S3Place.Bucket}/{place.Prefix}", Path.Combine(lab.Directory, "rclone.conf")));
-        // What a kill cut off is read again; what had arrived is not.
-        Assert.InRange(downloads, expected.Count, Rounds * Changes + Rounds * 2 * 16);
+        // A kill loses what was kept for the slower server, which then reads it by itself.
+        Assert.InRange(downloads, expected.Count, 2 * Rounds * (Changes + 16));
         (await lab.RunAsync("run", "cloud")).Ended(0);
         Assert.Equal(downloads, Downloads(lab));
+        // Without a kill, one download serves both.
+        for (var i = 0; i < Changes; i++) lab.Drive.Add($"later{i}", $"{i}");
+        (await lab.RunAsync("run", "cloud")).Ended(0);
+        Assert.Equal(downloads + Changes, Downloads(lab));
     }
 
     private static string Configuration(DriveFixture lab, S3Place[] places) => $$"""
