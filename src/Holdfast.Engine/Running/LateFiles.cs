@@ -45,10 +45,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             foreach (var item in items.Where(item => _seen.Add(item.Path)))
                 if (await request.Destination.StatAsync(item.Path, cancellation) is not { } copy || (request.KeepsVersions && copy.IsFile)) late.Add(item);
             if (late.Count == 0) return [];
-            // What was renamed is saved already. A copy would keep the next run from repeating the rename.
-            var names = Scope.Of(items.Concat(request.Scope.Items ?? []).Select(item => item with { Deep = false }));
-            var saved = await state.Baselines.ReadAsync(pair, names, cancellation).Where(row => request.DetectsRenames && row is { GoneAt: 0, Btime: not 0 })
-                .ToLookupAsync(row => (row.Source.Inode, row.Btime), row => row.Path, null, cancellation);
+            var saved = await FindSavedAsync(items, cancellation);
             return await PlanAsync(changes with { Scope = Scope.Of(late).WithParents() },
                 entry => IsSmall(entry) && isPlanned?.Invoke(entry) != true && (entry.IsDirectory || !BusyGitDirectories.NamesObjects(entry.Path))
                     && saved[(entry.Inode, entry.Btime)].All(path => path == entry.Path), cancellation);
@@ -96,12 +93,15 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             // A watcher reports the new names to the run after this one.
             var isAnywhere = request.Scope.IsAll && await files.Where(file => !Maildir.IsMail(file.Path)).ToAsyncEnumerable().AnyAsync(MayHaveMovedAsync, cancellation);
-            var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => Maildir.IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
+            // A new mail that was renamed before the scan has left no trace but its name among those.
+            var pending = request.Scope.IsAll || request.IsBehind?.Invoke() != true ? [] : request.Missed?.FindPending()?.Items?.Where(item => Maildir.IsMail(item.Path)).ToList() ?? [];
+            var saved = pending.Count == 0 ? null : await FindSavedAsync(pending, cancellation);
+            var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => Maildir.IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Concat(pending).Distinct());
             var (contents, inodes) = (files.Select(file => (file.Size, file.Mtime)).ToHashSet(), files.Select(file => (file.Inode, file.Btime)).ToHashSet());
             // What was there when a full run began belongs into its snapshot, whatever its size.
             return scope.Items is [] ? [] : await PlanAsync(request with { Scope = scope }, entry => entry.IsDirectory || ((entry.Links > 1 || !isSaved(entry))
                 && (((request.Scope.IsAll || entry.Btime == 0) && contents.Contains((entry.Size, entry.Mtime)))
-                    || (entry.Btime != 0 && ((request.Scope.IsAll && entry.Btime < began) || inodes.Contains((entry.Inode, entry.Btime)))))), cancellation);
+                    || (entry.Btime != 0 && ((entry.Btime < began && (request.Scope.IsAll || saved?.Contains((entry.Inode, entry.Btime)) == false)) || inodes.Contains((entry.Inode, entry.Btime)))))), cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
@@ -111,6 +111,12 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             (file.Btime == 0 ? file.Mtime : Math.Min(file.Mtime, file.Btime)) < began - (SettledSeconds * 1_000_000_000L)
             || await source.StatAsync(file.Path.Parent, token) is null;
     }
+
+    // The saved files under some reported names and those of the run. A copy of a renamed one would keep the next run from repeating the rename.
+    private ValueTask<ILookup<(ulong Inode, long Btime), TreePath>> FindSavedAsync(IEnumerable<ScopeItem> reported, CancellationToken cancellation) =>
+        state.Baselines.ReadAsync(pair!, Scope.Of(reported.Concat(request.Scope.Items ?? []).Select(item => item with { Deep = false })), cancellation)
+            .Where(row => request.DetectsRenames && row is { GoneAt: 0, Btime: not 0 })
+            .ToLookupAsync(row => (row.Source.Inode, row.Btime), row => row.Path, null, cancellation);
 
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(
         RunRequest changes, Predicate<Entry> isWanted, CancellationToken cancellation)

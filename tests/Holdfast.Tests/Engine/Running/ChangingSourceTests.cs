@@ -217,6 +217,38 @@ public sealed class ChangingSourceTests
     }
 
     [Fact]
+    public async Task A_new_mail_that_is_renamed_before_the_run_of_its_first_name_is_in_the_snapshot()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "cur/\ncur/old = 1");
+        await lab.RunAsync();
+        await lab.BuildAsync(lab.Source, "mail = 2");
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        static Scope Of(params string[] names) =>
+            Scope.Of(names.Select(name => new ScopeItem(TreePath.From(name), false)));
+        var request = lab.Request() with
+        {
+            Scope = Of("cur", "cur/mail"),
+            KeepsVersions = true,
+            IsBehind = () => true,
+            Missed = new() { FindPending = () => Of("cur/mail", "cur/mail,S", "cur/old", "cur/old,S") },
+        };
+        var disk = ((MemoryStore)lab.Source).Disk;
+        var folder = disk.Find(TreePath.From("cur"))!;
+        disk.Attach(folder, TreePath.From("cur/mail,S"), disk.Detach(disk.Find(TreePath.Root)!, TreePath.From("mail")));
+        disk.Attach(folder, TreePath.From("cur/old,S"), disk.Detach(folder, TreePath.From("cur/old")));
+
+        var run = await lab.Engine.RunAsync(request, Cancellation);
+
+        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+        var saved = await lab.State.Snapshots.ReadAsync(pair!, 2, Scope.All, Cancellation).ToListAsync(Cancellation);
+        Assert.Equal(
+            ["cur/mail,S", "cur/old"],
+            saved.Where(one => !one.Row.IsDirectory).Select(one => $"{one.Row.Path}")
+        );
+    }
+
+    [Fact]
     public async Task A_small_edit_goes_to_a_server_before_a_large_new_file()
     {
         await using var lab = new EngineFixture();
