@@ -245,6 +245,10 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         ).Where(one =>
             request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value)
         );
+        // Nothing is missing in a mount of which the backup has only the mount point.
+        var skipped = result.Left.Where(one => one.Code == Finding.MountSkipped).ToList();
+        var bare = await past.WithoutEntriesAsync(skipped.Select(one => one.Path), cancellation);
+        result = result with { Left = [.. result.Left.Except(skipped.Where(one => bare.Contains(one.Path)))] };
         var unrestored = result.Left.Where(one => one.Severity > Severity.Info).Select(one => one.Path);
         var databases = past
             .Databases.Where(_ => result.Run.State is RunState.Succeeded or RunState.Partial)

@@ -44,9 +44,10 @@ public sealed class DropbearContractTests(OtherServer server) : OtherServerContr
 [Abilities(StoreAbilities.PlainSftp | Ability.CapacityStore, AsRoot = Ability.Owner, MtimeGrain = Second)]
 public sealed class ProftpdContractTests(OtherServer server) : OtherServerContractTests(server, "proftpd");
 
-[Abilities(StoreAbilities.Rclone | Ability.CapacityStore, MtimeGrain = 0)]
+// rclone's WebDAV server reports no free space.
+[Abilities(StoreAbilities.Rclone, MtimeGrain = 0)]
 public sealed class WebDavContractTests(OtherServer server) : OtherServerContractTests(server, "rclone-webdav");
 
-[Abilities(StoreAbilities.Rclone | Ability.CapacityStore, MtimeGrain = 0)]
+[Abilities(StoreAbilities.Rclone, MtimeGrain = 0)]
 public sealed class DebianWebDavContractTests(OtherServer server)
     : OtherServerContractTests(server, "rclone-webdav", isOfDebian: true);
