@@ -150,6 +150,14 @@ internal sealed class RepositoryHistory(
         return await ReaderOf(state).HasNewsAsync(cancellation);
     }
 
+    // Whoever reads the snapshots next notes the loss, and forgets the missing ones.
+    public async ValueTask<long> StampLossesAsync(CancellationToken cancellation) =>
+        Exists
+            ? (await Open.Snapshots.FindMissingAsync(cancellation)).Count(one =>
+                one.Own is not null && one.Host == options.HostName
+            ) + Repository.Note(Notes.LostSnapshots)
+            : 0;
+
     public async ValueTask<IReadOnlyList<Finding>> ReadAsync(
         IStateDb state,
         string? job,

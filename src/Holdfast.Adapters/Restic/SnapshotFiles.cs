@@ -18,7 +18,7 @@ internal sealed class SnapshotFiles(Repository repository)
     /// <summary>Lists them again.</summary>
     public async Task RefreshAsync(CancellationToken cancellation)
     {
-        var cached = repository.Index.ListKeys(CachedKind.Snapshot).Select(key => ObjectId.From(key)).ToHashSet();
+        var cached = ListCached();
         var listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
         var gone = new HashSet<ObjectId>();
         _all.Clear();
@@ -36,10 +36,7 @@ internal sealed class SnapshotFiles(Repository repository)
         if (gone.Overlaps(cached))
         {
             // Such a snapshot gets another id when it is tagged. What this machine deletes is no longer cached.
-            var known = gone.Select(id => (id, Text: repository.Index.Get(CachedKind.Snapshot, id.Bytes)))
-                .Where(one => one.Text is not null)
-                .Select(one => SnapshotFile.Read(one.id, one.Text));
-            if (PathsOfDeleted(known).Except(PathsOfDeleted(All)).Any())
+            if (PathsOfDeleted(ReadCached(gone)).Except(PathsOfDeleted(All)).Any())
                 repository.Note(Notes.LostSnapshots, repository.Now);
             repository.Index.Clear(CachedKind.Snapshot, key => !gone.Contains(ObjectId.From(key)));
             repository.Index.Clear(CachedKind.Spelling, key => _all.ContainsKey(ObjectId.From(key)));
@@ -47,6 +44,14 @@ internal sealed class SnapshotFiles(Repository repository)
         }
         foreach (var spelled in await PathSpelling.FindAsync(repository, All, cancellation))
             _all[spelled.Id] = spelled;
+    }
+
+    /// <summary>Those that are kept on this machine, and are no longer listed. Changes nothing.</summary>
+    public async Task<List<SnapshotFile>> FindMissingAsync(CancellationToken cancellation)
+    {
+        var cached = ListCached();
+        var listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
+        return [.. ReadCached(cached.Except(listed.Keys))];
     }
 
     /// <summary>Writes a snapshot.</summary>
@@ -157,4 +162,13 @@ internal sealed class SnapshotFiles(Repository repository)
             return null;
         }
     }
+
+    private HashSet<ObjectId> ListCached() =>
+        [.. repository.Index.ListKeys(CachedKind.Snapshot).Select(key => ObjectId.From(key))];
+
+    private IEnumerable<SnapshotFile> ReadCached(IEnumerable<ObjectId> ids) =>
+        from id in ids
+        let text = repository.Index.Get(CachedKind.Snapshot, id.Bytes)
+        where text is not null
+        select SnapshotFile.Read(id, text);
 }

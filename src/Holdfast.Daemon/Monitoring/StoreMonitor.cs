@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Holdfast.Adapters.Stores.S3;
 using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Configuration;
@@ -17,7 +18,7 @@ namespace Holdfast.Daemon.Monitoring;
 /// <param name="open">Opens stores.</param>
 /// <param name="unavailableStores">Gets the removable stores that are away, and has those that runs missed.</param>
 /// <param name="events">Gets what changes.</param>
-/// <param name="isBack">Called with the name of a store that is back, or that has free space again.</param>
+/// <param name="isBack">Called with the name of a store that is back, has free space again, or has lost snapshots.</param>
 /// <param name="time">The clock.</param>
 internal sealed class StoreMonitor(
     HoldfastConfig config,
@@ -34,6 +35,7 @@ internal sealed class StoreMonitor(
     private readonly Dictionary<string, long> _looked = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Capacity?>> _pending = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Severity?> _shortages = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _losses = new(StringComparer.Ordinal);
     private readonly HashSet<string> _away = new(StringComparer.Ordinal);
 
     public Task RunAsync(CancellationToken cancellation) =>
@@ -103,6 +105,14 @@ internal sealed class StoreMonitor(
         var before = await StoresBefore.ReadAsync(state.Stores, CancellationToken.None);
         await using var store = await open(name, false, CancellationToken.None);
         StorePresence.Check(before, store.Facts);
+        // 'restic forget' can remove the only copy of a source that does not change.
+        if (store.GetCapability<IRepository>() is { } repository)
+        {
+            var losses = await repository.StampLossesAsync(CancellationToken.None);
+            if (_losses.GetOrAdd(name, losses) != losses)
+                isBack(name);
+            _losses[name] = losses;
+        }
         return store.GetCapability<ICapacityStore>() is { } disk
             ? await disk.CapacityAsync(CancellationToken.None)
             : null;

@@ -60,6 +60,12 @@ public interface IRepository
     /// <summary>Whether snapshots were added or removed that the state does not know of.</summary>
     ValueTask<bool> HasNewsAsync(IStateDb state, CancellationToken cancellation);
 
+    /// <summary>
+    /// A number that changes when something else removes a snapshot that a job of this machine wrote.
+    /// It costs one listing, and needs no lock.
+    /// </summary>
+    ValueTask<long> StampLossesAsync(CancellationToken cancellation);
+
     /// <summary>Brings the record in the state up to date.</summary>
     /// <param name="state">The state.</param>
     /// <param name="job">The job that is about to run; null for none.</param>

@@ -199,6 +199,11 @@ internal static class RecordHandler
                         path,
                         StoreFault.Refused,
                         $"all of the source {named} is in that path; purge its entries, or delete this copy of it"
+                            + (
+                                named?.StartsWith('/') == true
+                                    ? "; 'restic forget ID' removes a snapshot of restic"
+                                    : ""
+                            )
                     );
                 Task<RunRecord?> PlanAsync(CancellationToken token) =>
                     EditorOf(services).PlanPurgeAsync(id, store, path, named, isDry, token);
