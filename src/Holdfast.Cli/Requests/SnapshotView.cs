@@ -43,7 +43,11 @@ internal sealed class SnapshotView(Screen screen) : IView
         _grid.Add(
             snapshot.Number.ToString(CultureInfo.InvariantCulture),
             snapshot.Time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
-            snapshot.Job,
+            // The name of restic's snapshots has all their paths.
+            snapshot.Job.Split(",/")
+                is [var first, _, _, ..] paths
+                ? $"{first} and {paths.Length - 1} more"
+                : snapshot.Job,
             snapshot.Disk is null ? snapshot.Store : $"{snapshot.Store} (disk {snapshot.Disk})",
             HumanFormat.Count(snapshot.Files),
             HumanFormat.Bytes(snapshot.Bytes),

@@ -113,7 +113,12 @@ internal sealed class StatusReader(
                 Summary = lines.Length > 0 ? lines[0].Sentence : StatusSummary.DescribeHealthy(row, jobs, now),
             },
             jobs,
-            await state.Runs.ListAsync(null, RunsShown, cancellation),
+            // Snapshots of restic are recorded as runs, but tell nothing about what they did.
+            [
+                .. (await state.Runs.ListAsync(null, RunsShown * 20, cancellation))
+                    .Where(run => Series.IsOfJob(run.Job))
+                    .Take(RunsShown),
+            ],
             findings,
             [.. lines.Select(line => line.Sentence)],
             [.. lines.Select(line => line.Headline)]

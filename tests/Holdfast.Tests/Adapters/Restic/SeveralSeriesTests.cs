@@ -467,6 +467,24 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_many_paths_of_a_snapshot_of_restic_widen_no_table()
+    {
+        string[] directories = ["data", "three", "two"];
+        foreach (var directory in directories)
+            Stage.Write($"{directory}/f", "content");
+        await _repository.ResticAsync("init");
+        await SaveWithResticAsync([.. directories.Select(directory => Stage.Place(directory))]);
+        await RunAsync("backup");
+
+        var snapshots = await _repository.RunAsync("snapshots", "one");
+        var (_, status) = await Stage.TryAsync("status");
+
+        Assert.Contains($"restic:{Stage.Place("data")} and 2 more", snapshots, StringComparison.Ordinal);
+        Assert.Contains("backup: data → one", status, StringComparison.Ordinal);
+        Assert.DoesNotContain(Stage.Place("three"), status, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task With_only_the_repository_a_file_has_its_versions_of_restic_and_of_the_job()
     {
         Stage.Write("data/f", "first");
