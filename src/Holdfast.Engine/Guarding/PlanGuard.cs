@@ -28,7 +28,7 @@ public sealed record PlanFacts
     /// <summary>Whether the whole tree was scanned.</summary>
     public required bool IsFull { get; init; }
 
-    /// <summary>Whether a run over single names, or over a part, found the whole source empty, which had files before.</summary>
+    /// <summary>Whether a run over single names, over a part or to a new destination found the whole source empty, which had files before.</summary>
     public bool IsEmptied { get; init; }
 
     /// <summary>Files among those to be overwritten that were read and have the content of their copies: only their dates changed.</summary>

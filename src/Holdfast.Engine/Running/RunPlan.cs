@@ -21,6 +21,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     private const int MaxUnstored = 4000;
     private readonly PlanSum _streamed = new();
     private Predecessor? _predecessor;
+    private bool _isEmptiedSinceOtherCopy;
     private List<Finding> _ofPredecessor = [];
     private readonly StoredPlan _stored = new(state, request, pair);
     private readonly ChangeInspector _inspector = new(request, request.CommonFidelity, time);
@@ -71,8 +72,11 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
             _ofPredecessor = found.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
         }
+        // A new destination has no record of its own to show that the source had files.
+        _isEmptiedSinceOtherCopy = pair is null or { Entries: 0 } && request is { HasBaseline: true, IsReadOnly: false }
+            && await IsEmptiedAsync([.. (await state.Baselines.PairsAsync(request.BaselineJob, cancellation)).Select(one => one.Pair)], cancellation);
         Streams = request is { IsReadOnly: true, PlanOnly: false }
-            || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null
+            || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null && !_isEmptiedSinceOtherCopy
                 && !(MayMeetOthers && (request.Destination.Facts.HasOnlyFiles || request.Question is not null)) && await FitsAsync(cancellation));
     }
 
@@ -171,6 +175,9 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         // Deleted files that a backup keeps make a mass change no smaller.
         var kept = request.IsBackup && pair is not null && pending.Replaces + _streamed.ToTally().Replaces + vanished.Files > 0
             ? Math.Max(await state.Baselines.CountGoneAsync(pair, cancellation) - removedBefore, 0) : 0;
+        var isFull = request.Scope.IsAll && request.Claim is null;
+        // A run over a few paths, or over a part of a job, looks for other files before it takes its own for deleted.
+        var mayBeEmptied = !isFull && (counts.SourceDirectories == 0 || request.Claim is not null);
         var facts = new PlanFacts
         {
             Tally = PlanSum.Whole(PlanSum.Total(pending, _streamed.ToTally())) with { Entries = counts.DestinationEntries, Failed = _builder.Missed.Failed, Changed = _builder.Missed.Changed },
@@ -184,8 +191,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
                 ? await PendingAsync(cancellation).Where(ReplacesNewer).Select(one => one.Path).Take(MaxNamed).ToListAsync(cancellation) : [],
             SourceFiles = counts.SourceFiles,
             BaselineFiles = counts.BaselineFiles,
-            IsFull = request.Scope.IsAll && request.Claim is null,
-            IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
+            IsFull = isFull,
+            IsEmptied = counts.SourceFiles == 0 && (_isEmptiedSinceOtherCopy || (mayBeEmptied && pair is not null && await IsEmptiedAsync([pair], cancellation))),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files - packed.Removed,
             RemovedBefore = removedBefore,
@@ -220,18 +227,16 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         return request.Question is { First: { WasFull: true, Tally.Entries: > 0 and var before } } ? Math.Min(seen, before) : seen;
     }
 
-    // A run over a few paths, or over a part of a job, looks for other files before it takes its own for deleted:
-    // a file system that is not mounted shows nothing either.
-    private async ValueTask<bool> IsEmptiedAsync(CancellationToken cancellation)
+    // Whether the whole source has no file, although one of these records has some: a file system that is not mounted looks like this.
+    private async ValueTask<bool> IsEmptiedAsync(IReadOnlyList<SyncPair> records, CancellationToken cancellation)
     {
-        if (request is { Scope.IsAll: true, Claim: null }) return false;
-        if (request is not { DetectsRenames: true, MayBeEmpty: false, Source: { } source } || pair is not { Entries: > 0 } known) return false;
+        if (request is not { DetectsRenames: true, MayBeEmpty: false, Source: { } source } || records.All(known => known.Entries == 0)) return false;
         var filters = new FilterSet(request.Filters.Rules.Where(rule => !rule.IsOfPart));
         await foreach (var entry in source.ListAsync(new ListRequest(Scope.All, filters), cancellation))
         {
             if (!entry.IsDirectory || entry.Unlisted is not null) return false;
         }
-        return await state.Baselines.ReadAsync(known, Scope.All, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
+        return await records.ToAsyncEnumerable().SelectMany(known => state.Baselines.ReadAsync(known, Scope.All, cancellation)).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
 
     private bool MayMeetOthers => request is { IsBackup: true, IsReadOnly: false } && pair is null or { Entries: 0 };

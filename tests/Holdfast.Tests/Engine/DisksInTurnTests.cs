@@ -47,6 +47,41 @@ public sealed class DisksInTurnTests : IAsyncDisposable
         Assert.Equal(await _lab.SnapshotAsync(_lab.Source), await _lab.SnapshotAsync(_second));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_source_that_has_become_empty_makes_no_complete_copy_on_a_new_disk(bool keepsDirectory)
+    {
+        await _lab.BuildAsync(_lab.Source, keepsDirectory ? "d/a = one" : "a = one");
+        await RunAsync(_first);
+        await _lab.State.Stores.ForgetAsync("destination", Cancellation);
+        await _lab.Source.DeleteAsync((await _lab.Source.StatAsync(TreePath.From(keepsDirectory ? "d/a" : "a"), Cancellation))!, Cancellation);
+
+        foreach (var asked in new[] { await RunAsync(_second), await RunAsync(_second) })
+            Assert.Equal((RunState.Refused, RunReasons.EmptySource), (asked.State, asked.Reasons));
+
+        // A watcher reports only one of the files that are back.
+        await _lab.BuildAsync(_lab.Source, "a = one\nb = two");
+        var question = await Questions.FindLatestAsync(_lab.State, "mirror", _second.Facts, Cancellation);
+        var run = await _lab.Engine.RunAsync(Request(_second) with { Scope = Scope.Of([new ScopeItem(TreePath.From("b"), true)]), Question = question }, Cancellation);
+        Assert.Equal((RunState.Succeeded, 2L), (run.State, run.Tally.Creates));
+    }
+
+    [Fact]
+    public async Task An_empty_source_is_approved_once_for_a_new_disk()
+    {
+        await _lab.BuildAsync(_lab.Source, "a = one");
+        await RunAsync(_first);
+        await _lab.State.Stores.ForgetAsync("destination", Cancellation);
+        await _lab.Source.DeleteAsync((await _lab.Source.StatAsync(TreePath.From("a"), Cancellation))!, Cancellation);
+        var asked = await RunAsync(_second);
+        Assert.Equal(RunState.Refused, asked.State);
+
+        Assert.Equal(RunState.Succeeded, (await _lab.Engine.ApplyPlanAsync(Request(_second) with { Run = asked }, Cancellation)).State);
+
+        Assert.Equal(RunState.Succeeded, (await RunAsync(_second)).State);
+    }
+
     [Fact]
     public async Task Versions_belong_to_the_disk_that_keeps_them()
     {
