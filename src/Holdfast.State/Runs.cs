@@ -17,6 +17,9 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
         + $"AND reasons & {(int)(RunReasons.Overwritten | RunReasons.UnlistedDirectories | RunReasons.FailedParts)} "
         + $"= {(int)RunReasons.Overwritten}))";
 
+    // Disks that are used in turn have copies of different age.
+    private const string OfDisk = "WHERE job = ?1 AND destination = ?2 AND destination_uuid IN ('', ?3) AND ";
+
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();
     private readonly AnnouncedRows _announced = new();
@@ -225,16 +228,16 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             connection =>
             {
                 const string OfDestination = "WHERE job = ?1 AND destination = ?2 AND trigger <> 'plan' AND state <> 'planned' ";
-                // Disks that are used in turn have copies of different age: the disk of the latest run counts.
-                const string OfDisk = "WHERE job = ?1 AND destination = ?2 AND destination_uuid IN ('', coalesce("
-                    + "(SELECT destination_uuid FROM runs WHERE job = ?1 AND destination = ?2 AND destination_uuid <> '' ORDER BY number DESC LIMIT 1), '')) AND ";
                 const string WithResult = OfDestination + "AND state IN ('succeeded', 'partial', 'failed', 'refused') ORDER BY number DESC LIMIT 1";
                 Statement Ask(string sql) => connection.Prepare(sql).Bind(1, job).Bind(2, destination);
+                var disk = Ask("SELECT destination_uuid FROM runs WHERE job = ?1 AND destination = ?2 AND destination_uuid <> '' ORDER BY number DESC LIMIT 1")
+                    .FirstOrDefault(row => row.Text(0)) ?? "";
                 return new RunPast(
                     SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs " + OfDestination + "ORDER BY number LIMIT 1")),
-                    SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs " + OfDisk + IsComplete + " ORDER BY number DESC LIMIT 1")))
+                    SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs " + OfDisk + IsComplete + " ORDER BY number DESC LIMIT 1").Bind(3, disk)))
                 {
-                    LastFullSuccess = SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs INDEXED BY runs_full " + OfDisk + "was_full AND " + IsComplete + " ORDER BY number DESC LIMIT 1")),
+                    StoreUuid = disk,
+                    LastFullSuccess = LastFullSuccess(connection, job, destination, disk),
                     Latest = ReadRuns(Ask(RunRows.Select + OfDestination + "ORDER BY number DESC LIMIT 1")).FirstOrDefault(),
                     LatestResult = ReadRuns(Ask(RunRows.Select + WithResult)).FirstOrDefault(),
                     LatestFullResult = ReadRuns(Ask(RunRows.Select + "WHERE number = (SELECT number FROM runs INDEXED BY runs_full "
@@ -244,6 +247,9 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
                 };
             },
             cancellation);
+
+    public ValueTask<SteadyMoment?> LastFullSuccessAsync(string job, string destination, string storeUuid, CancellationToken cancellation) =>
+        reader.RunAsync(connection => LastFullSuccess(connection, job, destination, storeUuid), cancellation);
 
     public ValueTask<IReadOnlyList<(RunRecord Run, Outcome Outcome)>> HistoryAsync(TreePath path, int limit, CancellationToken cancellation) =>
         reader.RunAsync(connection => History.Read(connection, path, limit), cancellation);
@@ -285,6 +291,11 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
         _rows.Dispose();
         _announced.Dispose();
     }
+
+    private static SteadyMoment? LastFullSuccess(Connection connection, string job, string destination, string storeUuid) =>
+        SteadyClock.Reading(
+            connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_full " + OfDisk + "was_full AND " + IsComplete + " ORDER BY number DESC LIMIT 1")
+                .Bind(1, job).Bind(2, destination).Bind(3, storeUuid));
 
     private static void Apply(
         Connection connection, string run, SyncPair pair, IReadOnlyList<Outcome> outcomes, IReadOnlyList<BaselineChange> changes, CancellationToken cancellation)

@@ -316,6 +316,9 @@ public interface IRuns
     /// <summary>Times of the first and of the latest successful runs of a job to a destination.</summary>
     ValueTask<RunPast> PastAsync(string job, string destination, CancellationToken cancellation);
 
+    /// <summary>When the latest successful run of a job began that scanned everything, to one disk of a destination; null if there is none.</summary>
+    ValueTask<SteadyMoment?> LastFullSuccessAsync(string job, string destination, string storeUuid, CancellationToken cancellation);
+
     /// <summary>All outcomes for a path with their runs, the newest first.</summary>
     ValueTask<IReadOnlyList<(RunRecord Run, Outcome Outcome)>> HistoryAsync(TreePath path, int limit, CancellationToken cancellation);
 
@@ -365,6 +368,9 @@ public readonly record struct QuestionFilter
 /// <param name="LastSuccess">The latest successful run to the disk that the latest run used; null if there is none.</param>
 public sealed record RunPast(SteadyMoment? First, SteadyMoment? LastSuccess)
 {
+    /// <summary>Marker of that disk; empty if no run has recorded one.</summary>
+    public string StoreUuid { get; init; } = "";
+
     /// <summary>The latest successful run to that disk that scanned everything; null if there is none.</summary>
     public SteadyMoment? LastFullSuccess { get; init; }
 

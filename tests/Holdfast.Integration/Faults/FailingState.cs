@@ -104,6 +104,9 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public ValueTask<RunPast> PastAsync(string job, string destination, CancellationToken cancellation) => inner.Runs.PastAsync(job, destination, cancellation);
 
+    public ValueTask<SteadyMoment?> LastFullSuccessAsync(string job, string destination, string storeUuid, CancellationToken cancellation) =>
+        inner.Runs.LastFullSuccessAsync(job, destination, storeUuid, cancellation);
+
     private ValueTask<T> Write<T>(Func<ValueTask<T>> write) => Interlocked.Increment(ref _writes) >= from ? throw new StateException("the disk of the state is full") : write();
 
     private ValueTask Write(Func<ValueTask> write) => Interlocked.Increment(ref _writes) >= from ? throw new StateException("the disk of the state is full") : write();

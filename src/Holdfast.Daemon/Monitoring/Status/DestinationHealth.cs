@@ -5,6 +5,10 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Monitoring.Status;
 
+/// <summary>A disk that is connected in place of the one that the latest run of a job used.</summary>
+/// <param name="LastFullSuccess">When the last full run to it began that left a complete copy; null when there is none.</param>
+internal sealed record ExchangedDisk(SteadyMoment? LastFullSuccess);
+
 /// <summary>The health of one destination of a job, by its recorded runs.</summary>
 /// <param name="Store">Name of the store.</param>
 /// <param name="Past">Its runs.</param>
@@ -13,6 +17,9 @@ internal sealed record DestinationHealth(string Store, RunPast Past, SteadyTime 
 {
     /// <summary>Set while it is a removable store that is disconnected.</summary>
     public Absence? Absence { get; init; }
+
+    /// <summary>Set while another disk is connected. Its copy is shown, but its age does not make the job overdue before a run has reached it.</summary>
+    public ExchangedDisk? Exchanged { get; init; }
 
     /// <summary>Whether the job cannot run to it, because the store or the source of the job is a removable store that is disconnected.</summary>
     public bool IsWaiting { get; init; }
@@ -107,7 +114,7 @@ internal sealed record DestinationHealth(string Store, RunPast Past, SteadyTime 
         State = StateOf(isHeld),
         Entries = Entries,
         Pending = PendingOf(),
-        UpToDate = LastSuccess is { } success ? Time.Displayed(success) : null,
+        UpToDate = (Exchanged is null ? LastSuccess : Exchanged.LastFullSuccess) is { } success ? Time.Displayed(success) : null,
     };
 
     private long? PendingOf()

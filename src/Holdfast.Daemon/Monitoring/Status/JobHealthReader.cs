@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Monitoring.Status;
 
@@ -28,6 +29,9 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
     /// <inheritdoc cref="JobHealth.IsStateHeld"/>
     public bool IsStateHeld { get => field || Daemon is not null; init; }
 
+    /// <summary>The answers of the stores; empty if none was asked.</summary>
+    public IReadOnlyList<StoreHealth> Stores { get; init; } = [];
+
     public async ValueTask<JobHealth> ReadAsync(JobConfig job, IReadOnlyList<KnownFinding> findings, bool wasLate, DateTimeOffset now, CancellationToken cancellation)
     {
         var time = await state.Runs.TimeAsync(now, cancellation);
@@ -48,6 +52,7 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
             destinations.Add(new DestinationHealth(store, past, time)
             {
                 Absence = absence,
+                Exchanged = await FindExchangedAsync(job, store, past, cancellation),
                 LatestPartial = runs.FirstOrDefault(run => run.Destination == store && run.State == RunState.Partial),
                 IsWaiting = (absence ?? sourceAbsence) is not null,
                 BackSince = new[] { store, job.From }.OfType<string>().Select(name => unavailableStores.BackSince(name)).Where(since => since <= now).Max(),
@@ -78,6 +83,13 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
         var name = FindingOwners.JobOf(one.Job);
         return SharePart.ShareOf(name) ?? name;
     }
+
+    // No run has reached a disk that is connected while the job is paused, or while its source cannot be opened.
+    private async ValueTask<ExchangedDisk?> FindExchangedAsync(JobConfig job, string store, RunPast past, CancellationToken cancellation) =>
+        Stores.FirstOrDefault(one => one.Store.Name == store)?.Facts is { } connected && connected.Uuid != past.StoreUuid
+        && (await StoresBefore.ReadAsync(state.Stores, cancellation)).IsAnother(connected, past.StoreUuid)
+            ? new ExchangedDisk(await state.Runs.LastFullSuccessAsync(job.Name, store, connected.Uuid, cancellation))
+            : null;
 
     // The next run of the job finds out whether the source is complete, and asks if it is not.
     private async ValueTask<RunRecord?> FindUnfinishedRestoreAsync(JobConfig job, IEnumerable<RunRecord> runs, CancellationToken cancellation)

@@ -73,7 +73,12 @@ internal sealed class ProblemCollector(
 
         // Stores come before jobs, which wait for those that are disconnected.
         var examined = stores is null ? [] : await ExamineAsync(stores, cancellation);
-        var reader = new JobHealthReader(config, state, unavailableStores) { Daemon = daemon, IsStateHeld = isHeld };
+        var reader = new JobHealthReader(config, state, unavailableStores)
+        {
+            Daemon = daemon,
+            IsStateHeld = isHeld,
+            Stores = examined,
+        };
         var jobs = new List<JobHealth>();
         foreach (var job in config.Jobs)
         {
@@ -160,7 +165,8 @@ internal sealed class ProblemCollector(
                 error = e;
             }
             var isAbsent = error is not null && store.Removable && StorePresence.IsAbsence(error);
-            examined.Add(new(store, error, isAbsent ? unavailableStores.Find(store.Name) : null, capacity));
+            var absence = isAbsent ? unavailableStores.Find(store.Name) : null;
+            examined.Add(new(store, error, absence, capacity) { Facts = opened?.Facts });
         }
         return examined;
     }

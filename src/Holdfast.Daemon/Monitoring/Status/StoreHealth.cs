@@ -14,6 +14,9 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <param name="Capacity">Null when it is not known.</param>
 internal sealed record StoreHealth(StoreConfig Store, StoreException? Error, Absence? Absence, Capacity? Capacity)
 {
+    /// <summary>The store that is connected; null if it is not known, or cannot be used.</summary>
+    public StoreFacts? Facts { get; init; }
+
     /// <summary>Null while the store can be used. A removable one may be disconnected until <c>max-away</c>.</summary>
     public HealthProblem? Availability(DateTimeOffset now)
     {

@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State;
@@ -151,6 +152,33 @@ public sealed class RemovableTests : IAsyncDisposable
     private string In(string name) => Path.Combine(_place.Path, name);
 
     private StoreConfig Store(string name) => new() { Name = name, Kind = "local", Path = In(name) };
+
+    [Fact]
+    public async Task The_status_has_the_time_of_the_connected_disk_although_no_run_has_reached_it()
+    {
+        var first = (await RunAsync(RunTrigger.Schedule))[0].Started;
+        TakeAway();
+        _place.Make("usb");
+        await _state.Stores.ForgetAsync("usb", Cancellation);
+        Assert.Null(await UpToDateAsync());
+
+        _time.Advance(TimeSpan.FromDays(1));
+        var second = (await RunAsync(RunTrigger.Schedule))[0].Started;
+        Assert.Equal(second, await UpToDateAsync());
+
+        Directory.Move(In("usb"), In("office"));
+        BringBack();
+        Directory.Move(In("lab"), In("gone"));
+        Assert.Equal(RunState.Failed, (await RunAsync(RunTrigger.Command))[0].State);
+        Assert.Equal(first, await UpToDateAsync());
+
+        async Task<DateTimeOffset?> UpToDateAsync()
+        {
+            var stores = new StoreOpener(_config, _time);
+            var reader = new StatusReader(_config, _state, (name, writable, token) => stores.OpenAsync(name, null, writable, token), _time);
+            return (await reader.ReadAsync(null, isHeld: true, Cancellation)).Row.Jobs[0].Copies[0].UpToDate;
+        }
+    }
 
     private void TakeAway() => Directory.Move(In("usb"), In("drawer"));
 
