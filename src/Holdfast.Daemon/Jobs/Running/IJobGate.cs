@@ -20,7 +20,7 @@ internal interface IJobGate
     /// <summary>Runs an action as a run of a job, once its stores are free.</summary>
     /// <param name="job">Name of the job.</param>
     /// <param name="destination">The destination that the action changes; null for a job whose destinations have no turns of their own.</param>
-    /// <param name="scope">The part of the stores that it scans.</param>
+    /// <param name="scope">The part of the stores that it scans; empty if it applies a stored plan.</param>
     /// <param name="body">The action.</param>
     /// <param name="cancellation">Withdraws the request, or cancels the action.</param>
     Task<T> RunAsync<T>(string job, string? destination, Scope scope, Func<CancellationToken, Task<T>> body, CancellationToken cancellation);

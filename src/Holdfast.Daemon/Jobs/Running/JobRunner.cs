@@ -188,8 +188,10 @@ internal sealed class JobRunner(
             Begun = begun,
             Approved = waiting,
         };
+        // A stored plan is applied without a scan, so it must not postpone the next full one.
         return await (
-            gate?.RunAsync(whole.Name, run.Destination, Scope.All, ApplyAsync, cancellation) ?? ApplyAsync(cancellation)
+            gate?.RunAsync(whole.Name, run.Destination, Scope.Of([]), ApplyAsync, cancellation)
+            ?? ApplyAsync(cancellation)
         );
 
         Task<RunRecord> ApplyAsync(CancellationToken token) =>

@@ -407,7 +407,9 @@ internal sealed class Scheduler : IJobControl
     private void LetFollow(JobSlot slot, ActiveRun run, bool succeeded, DateTimeOffset now)
     {
         var before = slot.Job.Name;
-        if (succeeded) slot.Completed = slot.Completed is { } earlier ? PendingChanges.Union(earlier, run.Start.Scope) : run.Start.Scope;
+        // A run that scans nothing applies a stored plan, which may change any path.
+        var changed = run.Start.Scope.Items is [] ? Scope.All : run.Start.Scope;
+        if (succeeded) slot.Completed = slot.Completed is { } earlier ? PendingChanges.Union(earlier, changed) : changed;
         var slots = _slots[before];
         if (!slots.All(other => other.Completed is not null || other.IsAwaiting) || slots.All(other => other.Completed is null)) return;
         var scope = slots.Select(other => other.Completed).OfType<Scope>().Aggregate(PendingChanges.Union);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Engine.Model;
 using Holdfast.Tests.Architecture;
 
 namespace Holdfast.Tests.Daemon.Api;
@@ -107,6 +108,23 @@ public sealed class AnswerTests
         await stage.QuietAsync();
         Assert.Equal(HttpStatusCode.Accepted, right.StatusCode);
         Assert.Equal("one", await stage.ReadAsync(copy, "one.txt"));
+    }
+
+    [Fact]
+    public async Task An_approval_does_not_postpone_the_next_full_scan()
+    {
+        await using var stage = await ApiFixture.OpenAsync(configure: config => config with { Jobs = [config.Jobs[0] with { Every = TimeSpan.FromHours(1) }] });
+        await stage.WriteAsync("one.txt", "one");
+        await stage.Scheduler.RunNowAsync("mirror", null, Scope.All, null, Cancellation);
+        var due = stage.Time.GetUtcNow().AddHours(1);
+        await stage.WriteAsync("two.txt", "two");
+        var services = stage.Parts.Services;
+        var plan = Assert.Single(await services.Runner.RunAsync("mirror", RunTrigger.Command, Scope.All, planOnly: true, null, Cancellation));
+        stage.Time.Advance(TimeSpan.FromMinutes(50));
+
+        Assert.Equal(RunState.Succeeded, (await services.Runner.ApproveAsync(services.Gate, plan, null, Cancellation)).State);
+
+        Assert.Equal(due, Assert.Single(stage.Scheduler.Snapshot()).NextDue);
     }
 
     [Fact]

@@ -291,6 +291,16 @@ public sealed class SchedulerTests
     }
 
     [Fact]
+    public void After_a_stored_plan_was_applied_the_jobs_that_follow_scan_everything()
+    {
+        using var stage = new SchedulerFixture(new ScheduledJob { Name = "a", Mutates = ["s"] }, new ScheduledJob { Name = "b", Mutates = ["s"], After = ["a"] }).Begin();
+        stage.Do(() => _ = stage.Scheduler.RunNowAsync("a", null, Scope.Of([]), null, TestContext.Current.CancellationToken));
+        stage.Fresh();
+        stage.Succeed("a");
+        Assert.Equal(["b After all"], stage.Fresh());
+    }
+
+    [Fact]
     public async Task A_command_waits_for_the_store_and_is_told_how_its_run_ended()
     {
         using var stage = new SchedulerFixture(Job("a", "s"), new ScheduledJob { Name = "b", Mutates = ["s"] }).Begin();
