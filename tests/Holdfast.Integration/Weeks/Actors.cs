@@ -258,7 +258,7 @@ internal sealed class Courier : Actor
         Next = Later(now);
         if (_disk.Away is null)
         {
-            _disk.Away = "not connected";
+            _disk.Disconnect(_week.Source);
             return $"{_disk.Disk.Name} is disconnected";
         }
         // Without a daemon, nobody could accept another disk.

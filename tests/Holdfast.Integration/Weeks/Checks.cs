@@ -42,10 +42,17 @@ internal sealed class Checks(World world, SimulatedDisk source, IReadOnlyList<Si
         }
         // That something is being copied is not a problem yet.
         if (lacks.Count > 0 && job is { Health: "healthy", State: not "running" }) wrong.Add($"status says that job {job.Name} is healthy, but {lacks[0]}");
-        if (lacks.Count == 0 && job.Health != "healthy" && source.IsSettled && destinations.All(destination => destination.IsSettled) && job.Problem?.Contains("needs approval", StringComparison.Ordinal) != true)
+        if (lacks.Count == 0 && job.Health != "healthy" && source.IsSettled && destinations.All(destination => destination.IsSettled) && job.Problem?.Contains("needs approval", StringComparison.Ordinal) != true
+            && !IsAboutAbsentDisk(status, job))
             wrong.Add($"status says that job {job.Name} has {job.Health}, but nothing is missing: {job.Problem}");
         return wrong;
     }
+
+    // A copy that skipped a part of the source stays a problem while its disk is away. Nothing may be held against the other copies.
+    private bool IsAboutAbsentDisk(StatusRow status, JobStatus job) =>
+        destinations.FirstOrDefault(disk => disk is { Away: not null, WasTakenIncomplete: true }) is { } absent
+        && status.Findings.Where(finding => finding.Severity != "info").Select(finding => finding.Store).Distinct().SequenceEqual([absent.Name])
+        && job.Copies.All(copy => copy.Store == absent.Name || copy.State is "succeeded" or "running");
 
     private IEnumerable<string> OfCopy(CopyStatus copy, IReadOnlyDictionary<string, SavedFile> copies) => copy.UpToDate is not { } complete ? []
         : Missing(copy.Store, copies, complete - Notice, mayKeep: true).Take(1).Select(file => $"status says that {copy.Store} had everything at {complete:HH:mm:ss}, but {file.Text}");

@@ -58,6 +58,9 @@ internal sealed class SimulatedDisk(string name, TimeProvider time)
     /// <summary>Whether it works, and has done so for long enough to have everything.</summary>
     public bool IsSettled => Trouble is null && time.GetUtcNow() > _excusedUntil;
 
+    /// <summary>Whether it was disconnected while runs had to skip a part of the source. Only a run to it can complete its copy.</summary>
+    public bool WasTakenIncomplete { get; private set; }
+
     /// <summary>Whether a file may be missing or old, because of what is or was wrong here.</summary>
     public bool Excuses(string path) => !IsSettled && (_excused.EndsWith('/') || _excused.Length == 0 ? path.StartsWith(_excused, StringComparison.Ordinal) : path == _excused);
 
@@ -73,6 +76,10 @@ internal sealed class SimulatedDisk(string name, TimeProvider time)
         (Trouble, Away, Instead) = (null, null, null);
         Faults.Heal();
     }
+
+    /// <summary>Disconnects a removable disk.</summary>
+    public void Disconnect(SimulatedDisk source) =>
+        (Away, WasTakenIncomplete) = ("not connected", !source.IsSettled && (WasTakenIncomplete || source._excused.Length > 0));
 
     /// <summary>Connects one of several disks that are used in turn.</summary>
     /// <returns>Whether it is connected for the first time, in the place of another one.</returns>

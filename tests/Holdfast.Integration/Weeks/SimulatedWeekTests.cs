@@ -107,6 +107,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(303273)]
+    [InlineData(303288)]
     [InlineData(303305)]
     [Trait("lane", "slow")]
     public Task The_status_is_true_in_weeks_in_which_it_once_was_not(int seed) => SimulateAsync(seed);
