@@ -35,7 +35,8 @@ internal sealed class World(string source, string destination, string state)
         var before = await StoresBefore.ReadAsync(db.Stores, cancellation);
         await using var from = Open("source", source, false, sourceCalls);
         await using var to = Open("destination", destination, true, destinationCalls);
-        var rules = new MirrorRules { Extraneous = ExtraneousRule.Delete };
+        // Like every job between local stores, it adopts no file by its size and time alone.
+        var rules = new MirrorRules { Extraneous = ExtraneousRule.Delete, ComparesAdopted = true };
         return await new SyncEngine(wrap is null ? db : wrap(db), TimeProvider.System).RunAsync(new RunRequest
         {
             Run = new RunRecord { Id = Guid.NewGuid().ToString("N"), Job = Job, Kind = "mirror", Source = "source", Destination = "destination", Started = DateTimeOffset.UnixEpoch },
