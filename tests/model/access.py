@@ -3,7 +3,8 @@
 usage: access.py PROGRAM [--restic] [--seed N] [--count N] [--seconds N]
 
 A restore without --force must show nobody a file that they could not read before or in the snapshot. It must not keep
-anybody from a file that is there, unless its directory was made anew since the last run. Needs root and setfacl.
+anybody from a file that is there, unless its directory was made anew since the last run. One that the restore of an
+earlier snapshot has made counts as that for a restore of the last one. Needs root and setfacl.
 """
 
 import argparse
@@ -32,7 +33,7 @@ class Access(Program):
         super().__init__(options.program, directory)
         self.chance, self.count = random.Random(seed), 0
         self.format = ', format: restic, password: "file:password"' if options.restic else ""
-        self.snapshots, self.ever, self.made = {}, set(), []
+        self.snapshots, self.ever, self.made, self.made_as_earlier = {}, set(), [], set()
 
     def describe(self):
         return f"{len(self.snapshots)} snapshots"
@@ -149,14 +150,17 @@ class Access(Program):
             check(restore, readers)
 
     def check_in_place(self, restore, allowed):
-        before, there = self.readers(), self.paths()
+        before, there, directories = self.readers(), self.paths(), set(self.directories())
         self.run(*restore, must_succeed=False)
         after = self.readers()
         opened = [(user, text) for user, text in after - before if text in there or (user, text) not in allowed]
         expect([f"{user} reads {text}" for user, text in opened], "access was given")
-        made = tuple(f"{directory}/" for directory in self.made)
+        is_earlier = "--at" in restore and restore[-1] != str(max(self.snapshots))
+        made = tuple(f"{directory}/" for directory in [*self.made, *([] if is_earlier else self.made_as_earlier)])
         closed = [f"{user} {there[text]}" for user, text in before - after if not there[text].startswith(made)]
         expect(closed, "access was taken")
+        if is_earlier:
+            self.made_as_earlier |= set(self.directories()) - directories
 
     def check_elsewhere(self, restore, allowed):
         shutil.rmtree(self.place("back"), ignore_errors=True)

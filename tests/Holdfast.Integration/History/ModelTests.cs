@@ -145,6 +145,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [Theory]
     [InlineData("8")]
     [InlineData("37")]
+    [InlineData("927001")]
     [InlineData(null, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     public void A_restore_gives_nobody_access_that_they_did_not_have(string? seed) =>
