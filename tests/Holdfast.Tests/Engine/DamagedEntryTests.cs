@@ -74,6 +74,26 @@ public sealed class DamagedEntryTests : IAsyncDisposable
 
     [Fact]
     [Trait("row", "N2")]
+    public async Task A_copy_that_cannot_be_examined_after_it_got_its_name_is_recorded()
+    {
+        Build("source", "one = 1");
+        _destinationCalls.After = (_, _) =>
+        {
+            if (File.Exists(At("destination", "one"))) _destinationCalls.Damaged.TryAdd("one", Errno.EIO);
+        };
+        await _lab.RunAsync(Deleting);
+        _destinationCalls.After = (_, _) => { };
+        Assert.True(_destinationCalls.Damaged.Remove("one"));
+        File.WriteAllText(At("source", "one"), "changed");
+
+        await _lab.RunAsync(Deleting);
+
+        // Without a record, it would be a conflict.
+        Assert.Equal(["one = changed"], Files("destination"));
+    }
+
+    [Fact]
+    [Trait("row", "N2")]
     public async Task A_mounted_file_system_that_does_not_answer_costs_only_itself()
     {
         await using var lab = new EngineFixture(_sourceCalls, _destinationCalls, MountRule.Include);

@@ -113,8 +113,12 @@ internal sealed class Publisher(LocalTree tree, Trash trash)
     }
 
     // Returns the file that was published, even if somebody has replaced it since. The next scan finds the difference.
-    private Entry Standing(Descriptor parent, Entry made, TreePath path) =>
-        tree.Look(parent, path.Name, path) is { } now && EntryIdentity.IsSame(made, now) ? now : made;
+    private Entry Standing(Descriptor parent, Entry made, TreePath path)
+    {
+        try { return tree.Look(parent, path.Name, path) is { } now && EntryIdentity.IsSame(made, now) ? now : made; }
+        // It has its name. As a failure it would stay unrecorded, and count as somebody else's file.
+        catch (SystemCallException) { return made; }
+    }
 
     private void Check(int result, TreePath path)
     {
