@@ -20,8 +20,9 @@ internal sealed record SavedFile(string Content, int Mode, int Uid, int Gid)
 internal sealed class SimulatedDisk(string name, TimeProvider time)
 {
     private readonly List<MemoryDisk> _disks = [new(name, time)];
-    private DateTimeOffset _excusedUntil;
-    private string _excused = "";
+
+    // The parts that are or were affected by some trouble, and until when they may be old.
+    private readonly List<(string Part, DateTimeOffset Until)> _excused = [];
 
     /// <summary>Name of the disk that a directory is on when nothing is mounted there.</summary>
     public const string MountPoint = "mount-point";
@@ -56,30 +57,36 @@ internal sealed class SimulatedDisk(string name, TimeProvider time)
     public bool HadTrouble { get; private set; }
 
     /// <summary>Whether it works, and has done so for long enough to have everything.</summary>
-    public bool IsSettled => Trouble is null && time.GetUtcNow() > _excusedUntil;
+    public bool IsSettled => !Excused.Any();
 
     /// <summary>Whether it was disconnected while runs had to skip a part of the source. Only a run to it can complete its copy.</summary>
     public bool WasTakenIncomplete { get; private set; }
 
+    private IEnumerable<string> Excused => _excused.Where(one => time.GetUtcNow() <= one.Until).Select(one => one.Part);
+
     /// <summary>Whether a file may be missing or old, because of what is or was wrong here.</summary>
-    public bool Excuses(string path) => !IsSettled && (_excused.EndsWith('/') || _excused.Length == 0 ? path.StartsWith(_excused, StringComparison.Ordinal) : path == _excused);
+    public bool Excuses(string path) => Excused.Any(part => part.EndsWith('/') || part.Length == 0 ? path.StartsWith(part, StringComparison.Ordinal) : path == part);
 
     public void Begin(Trouble trouble, string file)
     {
-        (Trouble, HadTrouble, _excused) = (trouble, true, trouble.Part(file));
-        trouble.Begin(this, TreePath.From(_excused.TrimEnd('/')), time);
+        var part = trouble.Part(file);
+        (Trouble, HadTrouble) = (trouble, true);
+        // Trouble with one part does not shorten the time in which the others catch up.
+        if (part.Length == 0) _excused.Clear();
+        _excused.Add((part, DateTimeOffset.MaxValue));
+        trouble.Begin(this, TreePath.From(part.TrimEnd('/')), time);
     }
 
     public void End()
     {
-        _excusedUntil = time.GetUtcNow() + Trouble!.Recovery;
+        _excused[^1] = _excused[^1] with { Until = time.GetUtcNow() + Trouble!.Recovery };
         (Trouble, Away, Instead) = (null, null, null);
         Faults.Heal();
     }
 
     /// <summary>Disconnects a removable disk.</summary>
     public void Disconnect(SimulatedDisk source) =>
-        (Away, WasTakenIncomplete) = ("not connected", !source.IsSettled && (WasTakenIncomplete || source._excused.Length > 0));
+        (Away, WasTakenIncomplete) = ("not connected", !source.IsSettled && (WasTakenIncomplete || source.Excused.Any(part => part.Length > 0)));
 
     /// <summary>Connects one of several disks that are used in turn.</summary>
     /// <returns>Whether it is connected for the first time, in the place of another one.</returns>
@@ -87,7 +94,8 @@ internal sealed class SimulatedDisk(string name, TimeProvider time)
     {
         var isNew = number == _disks.Count;
         if (isNew) _disks.Add(new MemoryDisk($"{name}-{number}", time));
-        (Disk, Away, _excused, _excusedUntil) = (_disks[number], null, "", time.GetUtcNow() + Trouble.Soon);
+        (Disk, Away) = (_disks[number], null);
+        _excused.Add(("", time.GetUtcNow() + Trouble.Soon));
         return isNew;
     }
 
