@@ -193,7 +193,8 @@ internal sealed class SimulatedWeek : IAsyncDisposable
 
     private async Task AdvanceAsync(DateTimeOffset to)
     {
-        if (_daemon is not null && await _daemon.AdvanceAsync(to)) return;
+        try { if (_daemon is not null && await _daemon.AdvanceAsync(to)) return; }
+        catch (TimeoutException e) { Report([e.Message]); }
         if (_daemon is not null) await KillAsync();
         _time.Advance(to - _time.GetUtcNow());
     }
