@@ -73,7 +73,7 @@ internal sealed class SimulatedDaemon : IAsyncDisposable
     }
 
     // Runs to a slow disk wait for the clock.
-    private bool IsQuiet => _killed.Task.IsCompleted || (_watches.IsQuiet && _scheduler.UnderWay <= _disks.Count(disk => disk.Faults.IsSleeping(_time.GetUtcNow())));
+    private bool IsQuiet => _killed.Task.IsCompleted || (_watches.IsQuiet && _scheduler.UnderWay <= _disks.Count(disk => disk.Faults.IsSleeping()));
 
     /// <summary>Moves the clock on, and lets the daemon do at each moment what is due then.</summary>
     /// <returns>False when it was killed before that time.</returns>

@@ -66,7 +66,7 @@ public sealed class Faults
     private readonly Dictionary<TreePath, string> _unlisted = [];
     private readonly Dictionary<TreePath, Action> _whileReading = [];
     private readonly Dictionary<TreePath, Action> _beforeOpening = [];
-    private readonly List<DateTimeOffset> _sleeping = [];
+    private readonly List<Task> _sleeping = [];
     private (TimeProvider Time, TimeSpan Delay)? _slow;
     private (TimeProvider Time, TimeSpan Delay)? _slowWrites;
     private int _shortReads = int.MaxValue;
@@ -135,9 +135,9 @@ public sealed class Faults
     }
 
     /// <summary>Whether a call waits for the clock.</summary>
-    public bool IsSleeping(DateTimeOffset now)
+    public bool IsSleeping()
     {
-        lock (_gate) return _sleeping.Exists(until => until > now);
+        lock (_gate) return _sleeping.Exists(sleep => !sleep.IsCompleted);
     }
 
     /// <summary>Something happens to a file once, after the first piece of it was read.</summary>
@@ -224,12 +224,13 @@ public sealed class Faults
 
     private async Task SleepAsync(TimeProvider time, TimeSpan delay, CancellationToken cancellation)
     {
-        var until = time.GetUtcNow() + delay;
-        lock (_gate) _sleeping.Add(until);
-        try { await Task.Delay(delay, time, cancellation); }
+        Task sleep;
+        // Under the lock: whoever is told of the new timer must find the call asleep.
+        lock (_gate) _sleeping.Add(sleep = Task.Delay(delay, time, cancellation));
+        try { await sleep; }
         finally
         {
-            lock (_gate) _sleeping.Remove(until);
+            lock (_gate) _sleeping.Remove(sleep);
         }
     }
 
