@@ -34,7 +34,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         var writer = requests.WriterOf(job, run.Destination);
         var store = await drill.OpenAsync(run.Destination, writable: false, cancellation);
         await drill.BeginAsync(cancellation);
-        List<Outcome>? outcomes = null;
+        var outcomes = await CheckStructureAsync(drill, store, cancellation) is [_, ..] damage ? damage : null;
         foreach (var one in requests.WritersOf(job, run.Destination).Skip(1).Prepend(writer))
         {
             if (await DrillAsync(drill, one, store, cancellation) is { } own)
@@ -46,6 +46,26 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await ReportAsync(job, run, outcomes, cancellation);
     }
+
+    // This machine restores by its records, but a new one needs the snapshots, indexes and trees of a repository.
+    private static async Task<List<Outcome>> CheckStructureAsync(
+        JobRun drill,
+        IStore store,
+        CancellationToken cancellation
+    ) =>
+        store.GetCapability<IRepository>() is { } repository
+            ?
+            [
+                .. from damage in (await repository.CheckAsync(_ => false, drill.Progress, cancellation)).Damage
+                let read = new Operation
+                {
+                    Kind = OperationKind.Check,
+                    Path = damage.Path,
+                    Reason = "read a file of the repository",
+                }
+                select new Outcome(read, OutcomeKind.Failed, damage.Message),
+            ]
+            : [];
 
     // Null if the job has saved nothing yet.
     private async Task<List<Outcome>?> DrillAsync(
@@ -63,11 +83,11 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             // Other machines may have done it last.
             await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
         }
-        // A state that was lost has no records until the next run.
-        await using var catalogs = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
-            is null
-            ? await CatalogRecords.ReadAsync(state, store, time, cancellation)
-            : null;
+        // A state that was lost has no records until the next run, and snapshots may have been removed since the last.
+        var isOutdated =
+            await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is null
+            || (store.GetCapability<IRepository>() is { } shared && await shared.HasNewsAsync(state, cancellation));
+        await using var catalogs = isOutdated ? await CatalogRecords.ReadAsync(state, store, time, cancellation) : null;
         var records = catalogs?.State ?? state;
         if (await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair)
             return null;

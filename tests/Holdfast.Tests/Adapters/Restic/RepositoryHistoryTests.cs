@@ -494,6 +494,26 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.Equal(["file=first", "file=second"], [.. Stage.Tree("data"), .. Stage.Tree("two")]);
     }
 
+    [Theory]
+    [InlineData("trees")]
+    [InlineData("snapshot")]
+    [InlineData("forgotten")]
+    public async Task A_drill_fails_if_only_this_machine_could_restore(string damage)
+    {
+        _repository.Configure("", jobs: "drill: { kind: restore-drill, store: one }");
+        _repository.WriteNoise("file", 100_000);
+        await Stage.DayAsync();
+        await _repository.RunAsync("run", "drill");
+
+        var file = _repository.Files(damage == "trees" ? "data" : "snapshots").MinBy(one => new FileInfo(one).Length)!;
+        if (damage == "forgotten")
+            File.Delete(file);
+        else
+            RepositoryFixture.Damage(file);
+
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("run", "drill")).Code);
+    }
+
     [Fact]
     public async Task A_drill_fails_once_the_data_is_damaged()
     {
