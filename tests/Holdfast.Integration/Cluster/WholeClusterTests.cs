@@ -178,11 +178,20 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     private async Task CompareAsync(string retired)
     {
         IReadOnlyList<string> wrong = [];
-        await Eventually.PollAsync(async () =>
+        try
         {
-            var bucket = await _cluster.ReadBucketAsync();
-            return wrong = [.. _cluster.Hosts.Where(host => host.Name != retired).SelectMany(host => HostedCluster.PlacesOf(host).SelectMany(place => Compare(host.Name, place.Key, place.Value, bucket)))];
-        }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience);
+            await Eventually.PollAsync(async () =>
+            {
+                var bucket = await _cluster.ReadBucketAsync();
+                return wrong = [.. _cluster.Hosts.Where(host => host.Name != retired).SelectMany(host => HostedCluster.PlacesOf(host).SelectMany(place => Compare(host.Name, place.Key, place.Value, bucket)))];
+            }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience);
+        }
+        catch (TimeoutException)
+        {
+            await SayAsync("cluster", "--json");
+            await SayAsync("findings", "--all");
+            throw;
+        }
         foreach (var line in wrong) Say(line);
         await CheckLossAsync(wrong);
 
@@ -228,7 +237,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
             var name = Path.GetRelativePath(origin, path);
             var content = Read(path);
             var lacking = copies.Select(copy => Path.Combine(copy, name)).Select(copy => File.Exists(copy) ? content.Except(Read(copy)).Count() : content.Count).ToArray();
-            if (lacking.Count(missing => missing == 0) < 2) yield return $"{host}: {kind}/{name}: of its {content.Count} parts, the {copies.Count} copies lack {string.Join(", ", lacking)}";
+            if (lacking.Count(missing => missing == 0) < 2) yield return $"{host}: {kind}/{name}: of its {content.Count} parts, the {copies.Count} copies lack {string.Join(", ", lacking)}; they are {string.Join(", ", copies)}";
         }
     }
 
