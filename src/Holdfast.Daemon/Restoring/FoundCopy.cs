@@ -113,7 +113,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
             && inner.Path.Depth < request.Path.Depth - request.Top.Depth
         )
             throw new RestoreException(
-                $"that snapshot of restic is of {inner.Store}, and not of the whole source; name a directory with --to"
+                $"that snapshot of restic is of {inner.Store}, and not of the whole source; add --to and the directory above what is restored"
             );
         return (Name is { } name ? request.As(name.Path) with { Origin = name.Store } : request) with
         {

@@ -139,6 +139,22 @@ internal static class SeriesChoice
         return (best.Copy, best.Path);
     }
 
+    /// <summary>Whether a path of that machine is below the top of a job's source.</summary>
+    public static ValueTask<bool> IsInsideSourceAsync(
+        IStateDb state,
+        IReadOnlyList<SavedPart> parts,
+        TreePath path,
+        CancellationToken cancellation
+    ) =>
+        parts
+            .Where(part => part.Copy.IsOfJob)
+            .ToAsyncEnumerable()
+            .AnyAsync(
+                async (part, token) =>
+                    (await NameInAsync(state, part, path, token))?.Depth > (SourceList.Is(part.Copy.Source) ? 1 : 0),
+                cancellation
+            );
+
     /// <summary>The sources of all series that have ever had a path of that machine, with the name that it has in each.</summary>
     public static async Task<List<StorePath>> WithMachinePathAsync(
         IStateDb state,

@@ -139,9 +139,24 @@ internal static class BackupCall
                 );
         }
         var name = saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : "");
+        var options = new Dictionary<string, string>(call.Request.Options);
+        // A directory inside a source goes into the target, also from a snapshot that restic made of just that one.
+        if (
+            saved.IsRoot
+            && !chosen.IsOfJob
+            && !given.EndsWith("/.", StringComparison.Ordinal)
+            && call.Option("to") is ['/', ..] target
+            && await SeriesChoice.IsInsideSourceAsync(
+                state,
+                (await SavedTree.OpenAsync(state, store, copies, null, cancellation)).Parts,
+                path,
+                cancellation
+            )
+        )
+            options["to"] = Path.Join(target, Path.GetFileName(path.Utf8));
         return call with
         {
-            Request = call.Request with { Args = [name] },
+            Request = call.Request with { Args = [name], Options = options },
             Source = copies.Count > 1 && chosen.IsSeries ? chosen.Source : null,
         };
     }

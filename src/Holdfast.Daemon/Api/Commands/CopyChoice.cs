@@ -201,11 +201,20 @@ internal static class CopyChoice
             new RestoreFromCopies(
                 call.Services,
                 message => call.Sink.OutputAsync(message, cancellation).AsTask(),
-                wanted => RestoreTargets.RunAsync(call, wanted, place, cancellation)
+                wanted => RestoreTargets.RunAsync(call, wanted, PlaceOf(wanted), cancellation)
             )
             {
                 CommandFor = Command,
             }.RunAsync(request, copies, isChosen, cancellation);
+
+        // The directory that was asked for is the top of a snapshot that restic made of just that one.
+        string PlaceOf(RestoreRequest wanted) =>
+            !wanted.IsWhole || request.IsWhole ? place
+            : RestoreTargets.IsDirectory(place) && request.Outside(request.Path).Utf8 is { } name
+                ? Path.Join(place, name)
+            : throw new RestoreException(
+                $"that snapshot is of just {wanted.Origin}; name a directory with --to, such as ./back"
+            );
 
         string Command(string holder, TreePath path)
         {

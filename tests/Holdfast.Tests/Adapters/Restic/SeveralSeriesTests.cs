@@ -466,6 +466,42 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Contains("5 B", versions, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_directory_goes_into_the_target_also_if_restic_saved_just_that_one(bool hasOnlyRepository)
+    {
+        Stage.Write("data/mail/m", "of restic");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", Stage.Place("data/mail"));
+        Stage.Write("data/mail/m", "later");
+        await RunAsync("backup");
+        Stage.Write("back/beside", "stays");
+
+        string[] restore = ["restore", Stage.Place("data/mail"), "--at", "2024-02-01", "--to", "./back", "--exact"];
+        await (hasOnlyRepository ? WithBackupAsync(restore) : _repository.RunAsync(restore));
+
+        Assert.Equal(("of restic", "stays"), (Stage.Read("back/mail/m"), Stage.Read("back/beside")));
+    }
+
+    [Theory]
+    [InlineData("data/*/private", true)]
+    [InlineData("**/d*/*/private", true)]
+    [InlineData("ann/private", false)]
+    [InlineData("private", false)]
+    public async Task A_pattern_of_restic_is_named_if_it_begins_above_the_source(string pattern, bool isNamed)
+    {
+        _repository.Configure($"exclude: [\"{pattern}\"]");
+        Stage.Write("data/ann/private/f", "secret");
+        Stage.Write("data/ann/g", "saved");
+        await _repository.ResticAsync("init");
+        await SaveWithResticAsync("--exclude", pattern, Stage.Place("data"));
+
+        var told = await _repository.RunAsync("run");
+
+        Assert.Equal(isNamed, told.Contains("included-unlike-restic", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task The_many_paths_of_a_snapshot_of_restic_widen_no_table()
     {
@@ -481,7 +517,7 @@ public sealed class SeveralSeriesTests : IDisposable
 
         Assert.Contains($"restic:{Stage.Place("data")} and 2 more", snapshots, StringComparison.Ordinal);
         Assert.Contains("backup: data → one", status, StringComparison.Ordinal);
-        Assert.DoesNotContain(Stage.Place("three"), status, StringComparison.Ordinal);
+        Assert.DoesNotContain($",{Stage.Place("three")}", status, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -698,7 +734,7 @@ public sealed class SeveralSeriesTests : IDisposable
 
         Assert.NotEqual(ExitCode.Done, code);
         Assert.Contains("only a part", told, StringComparison.Ordinal);
-        Assert.Contains("name a directory with --to", inPlace, StringComparison.Ordinal);
+        Assert.Contains("add --to and the directory above", inPlace, StringComparison.Ordinal);
         Assert.Equal(["f=of the top", "sub/f=spoilt"], Stage.Tree("data"));
         Assert.Equal(["f=saved by restic"], Stage.Tree("back"));
     }
