@@ -726,10 +726,11 @@ public sealed class DumpTests : IDisposable
                 + "revoke select on a.* from public; set global event_scheduler = on"
         );
 
-        var said = await RunAsync(false, "restore", "disk:", "--to", "db");
+        var said = await RunAsync(true, "restore", "disk:", "--to", "db");
 
         Assert.Contains("Loaded database 'a'", said, StringComparison.Ordinal);
-        Assert.Contains("except for 'bo'@'localhost'", said, StringComparison.Ordinal);
+        // Its grant is for a column that was dropped before the backup.
+        Assert.Contains("passwords and privileges: 'bo'@'localhost'.", said, StringComparison.Ordinal);
         Assert.Equal($"ON\n{before}", MariaDb(server, $"select @@event_scheduler; {All}"));
     }
 
