@@ -10,6 +10,9 @@ namespace Holdfast.Adapters.Restic;
 /// </summary>
 internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, SyncPair pair)
 {
+    private static readonly TreePath Head = TreePath.From("HEAD");
+    private static readonly TreePath Refs = TreePath.From("refs");
+    private static readonly TreePath PackedRefs = TreePath.From("packed-refs");
     private TreePath _top;
     private List<SourceMove> _later = [];
     private bool _isAllGone;
@@ -57,7 +60,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 (_later, _isAllGone) = (layout.MovesAfter(file), next is null);
                 var successor = next is null ? null : await layout.ConvertAsync(next, cancellation);
                 var old = await layout.ConvertAsync(file, cancellation);
-                root.Draft = await AddAsync(TreePath.Root, root, old, successor, null, cancellation) ?? root.Draft;
+                root.Draft = await AddAsync(TreePath.Root, root, old, successor, default, cancellation) ?? root.Draft;
                 taken.Add(file);
             }
             catch (DamageException) when (SkipsDamage)
@@ -95,7 +98,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         Node? kept,
         Node old,
         Node? next,
-        Entry? beforeOpening,
+        Above above,
         CancellationToken cancellation
     )
     {
@@ -103,13 +106,21 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             return null;
         var nodes = await ReadAsync(kept);
         // The directory is replaced by one that no longer protects what was deleted earlier.
-        foreach (var node in nodes.Values.Where(_ => beforeOpening is not null))
+        foreach (var node in nodes.Values.Where(_ => above.BeforeOpening is not null))
         {
             if (NodeRows.ToEntry(node) is { } entry)
-                (node.Mode, node.Text) = (AccessLimit.Below(entry, beforeOpening!).Mode, default);
+                (node.Mode, node.Text) = (AccessLimit.Below(entry, above.BeforeOpening!).Mode, default);
         }
-        var (later, isChanged) = (await ReadAsync(next), false);
-        foreach (var (name, node) in await ReadAsync(old))
+        var (earlier, later, isChanged) = (await ReadAsync(old), await ReadAsync(next), false);
+        // A loose reference of git hides the packed one, and would set its branch back.
+        var packed = earlier.ContainsKey(Head)
+            ? later.GetValueOrDefault(PackedRefs) ?? nodes.GetValueOrDefault(PackedRefs)
+            : null;
+        if (earlier.GetValueOrDefault(PackedRefs) is { } own && !IsNewer(packed, own))
+            packed = null;
+        foreach (var (name, node) in nodes.ToList().Where(_ => next is not null))
+            isChanged |= !node.IsDirectory && IsNewer(above.Packed, node) && nodes.Remove(name);
+        foreach (var (name, node) in earlier)
         {
             // A deleted file and a deleted directory can have had the same name.
             var key = name;
@@ -121,17 +132,23 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             {
                 var was = known is null ? null : NodeRows.ToEntry(known);
                 var closed = was is not null && AccessLimit.IsOpened(was, NodeRows.ToEntry(node)!) ? was : null;
-                if (await AddAsync(child, known, node, successor, closed, cancellation) is not { } entries)
+                var inside = new Above(closed, above.Packed ?? (name == Refs ? packed : null));
+                var entries = await AddAsync(child, known, node, successor, inside, cancellation);
+                // A deleted tree may need its empty directories, as that of git does.
+                if (entries is null && (known ?? next) is null && await IsGoneAsync(child, true, cancellation))
+                    entries = [];
+                if (entries is null)
                     continue;
                 node.Draft = entries;
             }
             else if (
                 IsNewer(known, node)
+                || IsNewer(above.Packed, node)
                 || (known is { Text.IsEmpty: false } && known.Text.Span.SequenceEqual(node.Text.Span))
                 || !(
                     successor is { IsDirectory: false }
                         ? IsLinkInPlaceOf(successor, node)
-                        : await IsGoneAsync(child, cancellation)
+                        : await IsGoneAsync(child, false, cancellation)
                 )
             )
                 continue;
@@ -164,15 +181,15 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
 
     // A file that was renamed has no row, and one that is back has a current one.
     // A deleted one loses its row when its name, or that of a directory above it, is needed for another kind of entry.
-    private async Task<bool> IsGoneAsync(TreePath inSnapshot, CancellationToken cancellation)
+    private async Task<bool> IsGoneAsync(TreePath inSnapshot, bool isDirectory, CancellationToken cancellation)
     {
         var path = inSnapshot.Rebase(_top, TreePath.Root);
         return _isAllGone
-            || await HasGoneRowAsync(path, cancellation)
-            || (_later.Count > 0 && await HasGoneRowAsync(SourceMove.Retrace(path, _later), cancellation));
+            || await HasGoneRowAsync(path, isDirectory, cancellation)
+            || (_later.Count > 0 && await HasGoneRowAsync(SourceMove.Retrace(path, _later), isDirectory, cancellation));
     }
 
-    private ValueTask<bool> HasGoneRowAsync(TreePath path, CancellationToken cancellation) =>
+    private ValueTask<bool> HasGoneRowAsync(TreePath path, bool isDirectory, CancellationToken cancellation) =>
         state
             .Baselines.ReadAsync(
                 pair,
@@ -181,7 +198,13 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             )
             .AnyAsync(
                 row =>
-                    row.Path == path ? row.GoneAt > 0 || row.IsDirectory : !row.IsDirectory && path.IsBelow(row.Path),
+                    row.Path == path
+                        ? row.GoneAt > 0 || row.IsDirectory != isDirectory
+                        : !row.IsDirectory && path.IsBelow(row.Path),
                 cancellation
             );
+
+    /// <param name="BeforeOpening">The kept directory, if the one that replaces it lets in more users.</param>
+    /// <param name="Packed">Among the references of git: a file into which it has packed them since the snapshot.</param>
+    private readonly record struct Above(Entry? BeforeOpening, Node? Packed);
 }

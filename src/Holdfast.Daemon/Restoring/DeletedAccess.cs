@@ -14,7 +14,7 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
 {
     // For each directory, its earlier states with the directories that protect what was deleted in them.
     private readonly Dictionary<(SavedPart, TreePath), List<(SavedState State, Entry Directory)>> _stricter = [];
-    private readonly Dictionary<SavedPart, IReadOnlyDictionary<(ulong, long), TreePath>> _lastPaths = [];
+    private readonly Dictionary<SavedPart, ILookup<ulong, (long Btime, TreePath Path)>> _lastPaths = [];
 
     /// <summary>The first entry that has a stricter mode than it had, with a snapshot that has its own; null for none.</summary>
     public (TreePath Path, long? Snapshot)? FirstClosed { get; private set; }
@@ -70,7 +70,10 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
                         : now;
                 if (AccessLimit.IsOpened(was, now))
                     stricter.Add((one, was));
-                if (restored.Row.GoneAt > 0 || restored.Row.Source.Inode != one.Row.Source.Inode)
+                if (
+                    restored is { Row.GoneAt: > 0 } or { Part.Copy.HasDeletedFiles: true }
+                    || restored.Row.Source.Inode != one.Row.Source.Inode
+                )
                     stricter.AddRange(
                         (await FindMovedAsync(part, one.Row, cancellation)).Select(above => (one, above))
                     );
@@ -86,13 +89,21 @@ internal sealed class DeletedAccess(SnapshotStore past, OwnerMap? owners)
         CancellationToken cancellation
     )
     {
-        if (was.Btime == 0)
+        // The deleted files of a repository outlast their history, and are kept without birth times.
+        var isKeptApart = part.Copy.HasDeletedFiles;
+        if (
+            (isKeptApart ? past.Tree.Parts.FirstOrDefault(one => one.Copy.IsOfJob) : part) is not { } job
+            || (was.Btime == 0 && !isKeptApart)
+        )
             return [];
-        if (!_lastPaths.TryGetValue(part, out var paths))
-            _lastPaths[part] = paths = await past.State.Snapshots.FindLastPathsAsync(part.Copy.Pair, cancellation);
-        return await paths
-            .GetValueOrDefault((was.Source.Inode, was.Btime), was.Path)
-            .AndAbove()
+        if (!_lastPaths.TryGetValue(job, out var paths))
+            _lastPaths[job] = paths = (
+                await past.State.Snapshots.FindLastPathsAsync(job.Copy.Pair, cancellation)
+            ).ToLookup(one => one.Key.Inode, one => (one.Key.Btime, one.Value));
+        // A directory that has got the number of a deleted one was made after its last change.
+        return await paths[was.Source.Inode]
+            .Where(one => isKeptApart ? one.Btime > 0 && one.Btime <= was.Source.Ctime : one.Btime == was.Btime)
+            .SelectMany(one => one.Path.AndAbove())
             .Except(was.Path.AndAbove())
             .ToAsyncEnumerable()
             .Select(past.Tree.FindAsync)

@@ -84,7 +84,8 @@ internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent con
     public async ValueTask<bool> IsOfGitAsync(SavedEntry saved, CancellationToken cancellation)
     {
         var (row, pair) = (saved.Row, saved.Part.Copy.Pair);
-        if (saved.State is { Row.GoneAt: 0, Until: 0 } || row.Path.IsRoot)
+        var isKeptApart = saved.Part.Copy.HasDeletedFiles;
+        if ((saved.State is { Row.GoneAt: 0, Until: 0 } && !isKeptApart) || row.Path.IsRoot)
             return false;
         foreach (var git in row.Path.Parent.AndAbove().Append(TreePath.Root))
         {
@@ -110,7 +111,7 @@ internal sealed class Leftovers(IStateDb state, SavedTree tree, SavedContent con
         var (head, refs, objects) = (git.Child("HEAD"u8), git.Child("refs"u8), git.Child("objects"u8));
         var isNamed = git.Bytes.EndsWith(".git"u8);
         if (
-            await tree.FindAsync(head, cancellation) is { Row.GoneAt: 0 }
+            await tree.FindAsync(head, cancellation) is { Row.GoneAt: 0, Part.Copy.HasDeletedFiles: false }
             && await tree.FindAsync(refs, cancellation) is { Row.GoneAt: 0 }
             && (isNamed || await tree.FindAsync(objects, cancellation) is { Row.IsDirectory: true })
         )

@@ -1,3 +1,4 @@
+using Holdfast.Engine.Model;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -58,6 +59,60 @@ public sealed class ExpiredDeletionTests : IDisposable
         var told = await _repository.RunAsync("run");
 
         Assert.DoesNotContain("lost-snapshots", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_reference_that_git_has_packed_does_not_come_back(bool isDeleted)
+    {
+        string[] files = ["HEAD", "index.lock", "objects/ab/cd", "refs/heads/main"];
+        foreach (var file in files)
+            Stage.Write($"data/r.git/{file}", "old");
+        await PassAsync(days: 2);
+        Stage.Write("data/r.git/packed-refs", "new");
+        File.Delete(Stage.Place("data/r.git/refs/heads/main"));
+        await PassAsync(days: 1);
+        if (isDeleted)
+            Directory.Delete(Stage.Place("data/r.git"), recursive: true);
+        else
+            File.Delete(Stage.Place("data/r.git/index.lock"));
+        await PassAsync(days: 4);
+
+        await _repository.RunAsync([.. Restore, "--everything"]);
+
+        string[] expected = ["HEAD=old", "index.lock=old", "objects/ab/cd=old", "packed-refs=new"];
+        Assert.Equal(expected.Where(file => isDeleted || file != "index.lock=old"), Stage.Tree("back/r.git"));
+        Assert.True(Directory.Exists(Stage.Place("back/r.git/refs/heads")));
+    }
+
+    [Fact]
+    public async Task A_deleted_file_keeps_out_those_whom_its_directory_keeps_out_in_its_new_place()
+    {
+        Stage.Write("data/hr/pay", "secret");
+        Stage.Write("data/hr/other", "stays");
+        File.SetUnixFileMode(Stage.Place("data/hr"), (UnixFileMode)Modes.O755);
+        await PassAsync(days: 1);
+        File.Delete(Stage.Place("data/hr/pay"));
+        await PassAsync(days: 1);
+        Directory.Move(Stage.Place("data/hr"), Stage.Place("data/personnel"));
+        File.SetUnixFileMode(Stage.Place("data/personnel"), (UnixFileMode)Modes.O700);
+        await PassAsync(days: 4);
+
+        await _repository.RunAsync("restore", "data:.");
+
+        Assert.Equal("secret", Stage.Read("data/hr/pay"));
+        Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(Stage.Place("data/hr")));
+    }
+
+    private async Task PassAsync(int days)
+    {
+        _repository.Configure("keep: { last: 1 }");
+        for (var day = 0; day < days; day++)
+        {
+            Stage.Write("data/index", $"{Stage.Time.GetUtcNow():O}");
+            await Stage.DayAsync();
+        }
     }
 
     private async Task DeleteAsync()
