@@ -19,6 +19,9 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     private const string Sets = "/home/ubuntu/boardgame/ai-service/data/training";
     private static readonly TimeSpan Usual = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+
+    // Servers get deltas, which only Holdfast reads. A file is stored whole after it has not changed for this long.
+    private static readonly TimeSpan UntilWhole = TimeSpan.FromMinutes(20);
     private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(2);
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly HostedCluster _cluster = new();
@@ -115,11 +118,12 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     {
         string[] closed = [.. _cluster.Machines.Keys.Where(host => host.StartsWith("lambda-", StringComparison.Ordinal) && !_cluster.Nodes.ContainsKey(host)), Paused];
         bool Has(ClusterRow row, string host, string state) => row.Trees.Any(tree => tree.Share == $"games.{host}" && tree.State == state);
+        bool IsNamed(ClusterRow row, string host) => Has(row, host, "at_risk") || (host == Paused && Has(row, host, "vanished"));
         foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace blackhole default");
         await Task.WhenAll(
             ProbeAsync("just after they were cut off"),
-            WatchAsync("a rented host without Holdfast to be named", row => Has(row, Paused, "at_risk")),
-            WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk") || (host == Paused && Has(row, host, "vanished")))));
+            WatchAsync("a rented host without Holdfast to be named", row => IsNamed(row, Paused)),
+            WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => IsNamed(row, host))));
         await ProbeAsync("while they are away");
         foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace default dev eth0");
         await WatchAsync("them to be copied again", row => !closed.Any(host => Has(row, host, "at_risk")));
@@ -184,7 +188,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
             {
                 var bucket = await _cluster.ReadBucketAsync();
                 return wrong = [.. _cluster.Hosts.Where(host => host.Name != retired).SelectMany(host => HostedCluster.PlacesOf(host).SelectMany(place => Compare(host.Name, place.Key, place.Value, bucket)))];
-            }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience);
+            }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience + UntilWhole);
         }
         catch (TimeoutException)
         {
