@@ -28,7 +28,12 @@ internal static class RestoredDatabases
         if (paths.Count == 0)
             return [];
         if (to.GetCapability<IPrivilegeStore>() is null)
-            return [Unchecked(paths[0], "databases are only checked on this machine")];
+            return await paths
+                .ToAsyncEnumerable()
+                .Where(new StaleLogs(to).HasDatabaseAsync)
+                .Take(1)
+                .Select(path => Unchecked(path, "databases are only checked on this machine"))
+                .ToListAsync(cancellation);
         using var scratch = ScratchDirectory.Make();
         using var captures = new DatabaseCaptures([.. CurrentProgram.Words(), CaptureProgram.Word], scratch.Path, time);
         var settings = new StoreSettings
