@@ -209,9 +209,14 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         {
             if (
                 await ForeignNames.FindAtAsync(config, RecordsOf(store), store, path, moment, cancellation)
-                is var (name, time)
+                is not var (name, saved)
             )
-                found.Add((new FoundCopy(store, at) { Name = name == path ? null : name, HasSource = true }, time));
+                continue;
+            // restic may have had other exclusions for each repository.
+            var selections = await new SavedTree(RecordsOf(store), [saved]).FindSelectionsAsync(cancellation);
+            var part = CopyPart.Of(selections[0], name.Path);
+            var copy = new FoundCopy(store, at) { Name = name == path ? null : name, Part = part };
+            found.Add((copy, saved.Found!.Snapshot.Time));
         }
         return
         [

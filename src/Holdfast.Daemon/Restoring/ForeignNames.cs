@@ -64,8 +64,8 @@ internal static class ForeignNames
         || await FindAsync(config, state, path, cancellation) is [_, ..];
 
     /// <summary>The name of a path in the last of their snapshots that has all of it.</summary>
-    /// <returns>Also the time of that snapshot; null if there is none.</returns>
-    public static async Task<(StorePath Name, DateTimeOffset Time)?> FindAtAsync(
+    /// <returns>Also that snapshot; null if there is none.</returns>
+    public static async Task<(StorePath Name, SavedPart Part)?> FindAtAsync(
         HoldfastConfig config,
         IStateDb state,
         string repository,
@@ -101,7 +101,7 @@ internal static class ForeignNames
         foreach (var part in parts.OrderByDescending(part => part.Found!.Snapshot.Time))
         {
             if (part.Copy.Source == path.Store)
-                return (path, part.Found!.Snapshot.Time);
+                return (path, part);
             var tree = new SavedTree(state, [part]);
             var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
             // Skip a snapshot of a parent that has only the empty mount point of a separately saved directory.
@@ -113,7 +113,7 @@ internal static class ForeignNames
             )
                 continue;
             return AsSavedIn(part.Copy, place) is { } saved && recorded.PathOf(saved) is { } name
-                ? (new StorePath(part.Copy.Source, name), part.Found!.Snapshot.Time)
+                ? (new StorePath(part.Copy.Source, name), part)
                 : null;
         }
         return null;
@@ -153,7 +153,7 @@ internal static class ForeignNames
             .Stores.Where(store => store.Repository is not null)
             .ToAsyncEnumerable()
             .Select(async (store, token) => await FindAtAsync(config, state, store.Name, path, moment, token))
-            .OrderByDescending(found => found?.Time)
+            .OrderByDescending(found => found?.Part.Found!.Snapshot.Time)
             .Select(found => found?.Name)
             .FirstOrDefaultAsync(cancellation);
     }

@@ -79,7 +79,8 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
                     IsExact = request.IsExact && selection is not null && covered.Count > 0,
                     IsNewPlace = false,
                 },
-                [.. same]
+                // The first copy is no newer state of what it leaves out.
+                [.. same.Select(one => one.Newer == new NewerCopy(copies[0].Store) ? one with { Newer = null } : one)]
             );
             if (selection is not null)
                 covered.Add(same.Key);
@@ -134,9 +135,11 @@ internal sealed record CopyPart(Selection? Selection, int Archived, TreePath Pat
 {
     /// <summary>What a job that keeps its source has of a path.</summary>
     public static CopyPart Of(JobConfig job, TreePath path) =>
-        new Selection(job.Filters, JobRules.Limits(job)) is var selection && selection.Equals(Selection.All)
-            ? new(selection, 0)
-            : new(selection, 0, path);
+        Of(new Selection(job.Filters, JobRules.Limits(job)), path);
+
+    /// <summary>What a snapshot with some rules has of a path.</summary>
+    public static CopyPart Of(Selection selection, TreePath path) =>
+        selection.Equals(Selection.All) ? new(selection, 0) : new(selection, 0, path);
 }
 
 /// <summary>A store with a newer state of a path than the copy that is restored.</summary>

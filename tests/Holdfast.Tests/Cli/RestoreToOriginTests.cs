@@ -64,7 +64,7 @@ public sealed class RestoreToOriginTests : IDisposable
 
         var (code, told) = await _stage.TryAsync("restore", "data:.", "--to", "./back");
 
-        Assert.Equal((ExitCode.Done, "own"), (code, _stage.Read("back/f.txt")));
+        Assert.Equal((ExitCode.Failed, "own"), (code, _stage.Read("back/f.txt")));
         Assert.Contains("from the source itself", told, StringComparison.Ordinal);
     }
 

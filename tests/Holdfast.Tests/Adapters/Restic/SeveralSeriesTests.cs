@@ -503,6 +503,30 @@ public sealed class SeveralSeriesTests : IDisposable
     }
 
     [Fact]
+    public async Task What_restic_left_out_of_the_newest_repository_comes_from_the_other()
+    {
+        Stage.Write("data/doc", "older");
+        Stage.Write("data/photos/p", "photo");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", Stage.Place("data"));
+        Directory.Move(Stage.Place("one"), Stage.Place("plain"));
+        Stage.Write("data/doc", "newer");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--time=2024-01-02 10:00:00", "--exclude=photos", Stage.Place("data"));
+        ConfigureJob("data", "[plain, one]");
+        const string Repository = "path: plain, format: restic, password: \"file:password\"";
+        Stage.Write(
+            "holdfast.yaml",
+            Stage.Read("holdfast.yaml").Replace("path: plain", Repository, StringComparison.Ordinal)
+        );
+        await RunAsync("backup");
+
+        await _repository.RunAsync("restore", "data:.", "--at", "2024-02-01", "--to", "./back");
+
+        Assert.Equal(["doc=newer", "photos/p=photo"], Stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task The_many_paths_of_a_snapshot_of_restic_widen_no_table()
     {
         string[] directories = ["data", "three", "two"];
