@@ -118,8 +118,13 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             : null;
         if (earlier.GetValueOrDefault(PackedRefs) is { } own && !IsNewer(packed, own))
             packed = null;
-        foreach (var (name, node) in nodes.ToList().Where(_ => next is not null))
-            isChanged |= !node.IsDirectory && IsNewer(above.Packed, node) && nodes.Remove(name);
+        if (next is not null && above.Packed is not null)
+        {
+            foreach (
+                var (name, _) in nodes.Where(one => !one.Value.IsDirectory && IsNewer(above.Packed, one.Value)).ToList()
+            )
+                isChanged |= nodes.Remove(name);
+        }
         foreach (var (name, node) in earlier)
         {
             // A deleted file and a deleted directory can have had the same name.

@@ -150,7 +150,7 @@ internal sealed class RepositoryHistory(
         return await ReaderOf(state).HasNewsAsync(cancellation);
     }
 
-    // Whoever reads the snapshots next notes the loss, and forgets the missing ones.
+    // The next refresh removes missing snapshots from the cache, and records the time of the loss instead.
     public async ValueTask<long> StampLossesAsync(CancellationToken cancellation) =>
         Exists
             ? (await Open.Snapshots.FindMissingAsync(cancellation)).Count(one =>

@@ -20,9 +20,10 @@ internal sealed class CopyBackSink(
 
     public void Add(Operation operation)
     {
-        if (operation.Kind == OperationKind.Replace && Renewed.Contains(operation.Path))
-            operation = operation with { CompareContent = false };
-        if (operation.Kind == OperationKind.Adopt && Standing.Contains(operation.Path))
+        if (
+            (operation.Kind == OperationKind.Replace && Renewed.Contains(operation.Path))
+            || (operation.Kind == OperationKind.Adopt && Standing.Contains(operation.Path))
+        )
             operation = operation with { CompareContent = false };
         if (
             operation.Kind

@@ -116,7 +116,7 @@ internal sealed class Publisher(LocalTree tree, Trash trash)
     private Entry Standing(Descriptor parent, Entry made, TreePath path)
     {
         try { return tree.Look(parent, path.Name, path) is { } now && EntryIdentity.IsSame(made, now) ? now : made; }
-        // It has its name. As a failure it would stay unrecorded, and count as somebody else's file.
+        // The rename has succeeded. Reporting a failure would leave the file unrecorded, and the next run would see a conflict.
         catch (SystemCallException) { return made; }
     }
 
