@@ -11,6 +11,7 @@ using Holdfast.Adapters.Stores.Local;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Adapters.Stores.Peer;
 using Holdfast.Adapters.Stores.Rclone;
+using Holdfast.Adapters.Stores.Rest;
 using Holdfast.Adapters.Stores.S3;
 using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Engine.Abstractions;
@@ -26,7 +27,7 @@ public static class StoreCatalog
 
     /// <summary>All kinds of stores, in the order in which they are listed.</summary>
     public static IReadOnlyList<StoreKind> Kinds { get; } = [new LocalKind(), new MemoryKind(), new S3Kind(), new SftpKind(), new GoogleDriveKind(), new RcloneKind(),
-        new DatabaseKind(DatabaseEngine.Postgres), new DatabaseKind(DatabaseEngine.MySql), new CommandKind()];
+        new RestKind(), new DatabaseKind(DatabaseEngine.Postgres), new DatabaseKind(DatabaseEngine.MySql), new CommandKind()];
 
     /// <summary>The kind with a name, or null.</summary>
     public static StoreKind? Find(string name) => Kinds.FirstOrDefault(kind => kind.Name == name);

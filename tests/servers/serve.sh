@@ -2,7 +2,9 @@
 # Runs a server of another maker on loopback until its standard input ends. Prints its port when it is ready.
 #
 #   serve.sh minio|seaweedfs|garage|rclone-s3|rclone-sftp|rclone-webdav|rclone-anycase|dropbear|proftpd PROGRAM DIRECTORY
+#   serve.sh rclone-rest|rclone-appending PROGRAM DIRECTORY
 #
+# The last two speak restic's REST protocol, with TLS and DIRECTORY/server.pem, to the user "tests".
 # S3 servers get the bucket holdfast-tests. The others serve DIRECTORY/files; clients find the SFTP servers as the
 # host "server" in DIRECTORY/ssh_config. Dropbear and ProFTPD need root.
 set -euo pipefail
@@ -107,6 +109,14 @@ case $name in
         [ "$name" = rclone-webdav ] || export RCLONE_VFS_CASE_INSENSITIVE=true
         start "$program" serve webdav --addr "127.0.0.1:$port" files
         printf '%s\n' '[server]' 'type = webdav' "url = http://127.0.0.1:$port" >rclone.conf
+        await listens
+        ;;
+    rclone-rest | rclone-appending)
+        [ "$name" = rclone-rest ] || export RCLONE_APPEND_ONLY=true
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=tests \
+            -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.pem 2>setup.log
+        start "$program" serve restic --addr "127.0.0.1:$port" --cert server.pem --key server.key \
+            --user tests --pass "$password" --cache-objects=false files
         await listens
         ;;
     rclone-sftp)

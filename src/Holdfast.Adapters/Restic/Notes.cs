@@ -52,8 +52,8 @@ internal static class Notes
     /// <summary>The generation of the index in which the rows and the last tree of a pair were found complete.</summary>
     public static string CheckedOf(SyncPair pair) => $"checked/{pair.Job}";
 
-    /// <summary>Since when a lock that looks stale by the clock of this machine is known to exist.</summary>
-    public static string SeenOf(ObjectId held) => $"seen/{held}";
+    /// <summary>Since when a lock that looks stale by the clock of this machine, or a pack without a time, is known to exist.</summary>
+    public static string SeenOf(ObjectId file) => $"seen/{file}";
 
     /// <summary>The numbers of the snapshots of a series that this machine last began to delete.</summary>
     public static string ExpiredOf(string series) => $"expired/{series}";

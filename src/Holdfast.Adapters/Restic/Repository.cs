@@ -73,6 +73,17 @@ internal sealed class Repository(
     /// <summary>Whether a noted time is less than some days ago.</summary>
     public bool IsRecent(string name, int days = 1) => Now - Note(name) is >= 0 and var age && age < days * Notes.Day;
 
+    /// <summary>Since when this machine knows that a file exists.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="age">The seconds for which it is known to have existed before, if it is seen for the first time.</param>
+    public long NoteSeen(ObjectId file, long age = 0)
+    {
+        var note = Notes.SeenOf(file);
+        if (Note(note) == 0)
+            Note(note, Now - age);
+        return Note(note);
+    }
+
     /// <summary>Lists the packs, and marks the blobs as damaged that are missing or cut off.</summary>
     public async Task<Dictionary<ObjectId, RepositoryFile>> ListPacksAsync(CancellationToken cancellation)
     {

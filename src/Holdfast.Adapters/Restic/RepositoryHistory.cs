@@ -61,11 +61,15 @@ internal sealed class RepositoryHistory(
     public void Attach(Repository repository) => _open = new OpenRepository(repository);
 
     // Keys that may only add still delete locks. A place without a repository is to get no folder.
-    public async ValueTask TestWritingAsync(CancellationToken cancellation)
+    public async ValueTask<bool> TestWritingAsync(CancellationToken cancellation)
     {
         if (!Exists && await FindObstacle(cancellation) is { } obstacle)
             throw obstacle;
-        await files.TestAsync(Exists ? Test : RepositoryOpener.Config, cancellation);
+        if (files.Objects.TakesAnyName)
+            await files.TestAsync(Exists ? Test : RepositoryOpener.Config, cancellation);
+        else if (Exists)
+            await RepositoryLock.TestAsync(Repository, cancellation);
+        return Exists || files.Objects.TakesAnyName;
     }
 
     public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellation) =>
@@ -193,7 +197,7 @@ internal sealed class RepositoryHistory(
         CancellationToken cancellation
     )
     {
-        var isCheap = !files.IsRemote || (store.Kind == "s3" && Repository.Index.ListPacks().Count < PacksInPage);
+        var isCheap = !files.IsRemote || (store.Kind is "s3" or "rest" && Repository.Index.ListPacks().Count < PacksInPage);
         var isDue = lists || isCheap || !Repository.IsRecent(Notes.Listed);
         var hasData = pair.Entries > 0 || Repository.Index.ListFiles().Count > 0;
         // A read marks only the blob that it wanted, although all of its pack may be gone.

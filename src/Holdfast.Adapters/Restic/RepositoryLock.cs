@@ -67,6 +67,15 @@ internal sealed class RepositoryLock : IAsyncDisposable
         return other is null ? (own, null) : (null, other);
     }
 
+    /// <summary>Writes a shared lock, reads it back, and deletes it.</summary>
+    public static async Task TestAsync(Repository repository, CancellationToken cancellation)
+    {
+        LockProbes.Expect();
+        await using var own = new RepositoryLock(repository, isExclusive: false);
+        await own.WriteAsync(cancellation);
+        await own.ConfirmAsync(cancellation);
+    }
+
     /// <summary>Refuses to go on if others may have taken the lock for stale, as after this machine was suspended.</summary>
     public void Check()
     {
@@ -189,7 +198,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var newest = others.Select(file => file.Stored.Modified).DefaultIfEmpty().Max();
         // Old locks that cannot be deleted are skipped.
         var isKept = others.Count > 20 && _repository.IsRecent(Notes.LeftLock);
-        foreach (var file in others.Where(file => !isKept || file.Stored.Modified > newest - (2 * Stale.TotalSeconds)))
+        foreach (var file in others.Where(file => !(isKept && file.Stored.Modified <= newest - (2 * Stale.TotalSeconds))))
         {
             Holder holder;
             try
@@ -225,10 +234,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var age = TimeSpan.FromSeconds(nowInStore - file.Stored.Modified ?? 0);
         if (age > Stale)
             return DateTimeOffset.MinValue;
-        var note = Notes.SeenOf(file.Id);
-        if (_repository.Note(note) == 0)
-            _repository.Note(note, _repository.Now - (long)Math.Max(age.TotalSeconds, 0));
-        return DateTimeOffset.FromUnixTimeSeconds(_repository.Note(note)) + Stale;
+        return DateTimeOffset.FromUnixTimeSeconds(_repository.NoteSeen(file.Id, (long)Math.Max(age.TotalSeconds, 0))) + Stale;
     }
 
     private async Task<Holder> ReadAsync(RepositoryFile file, CancellationToken cancellation)
@@ -249,7 +255,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
         }
         catch (DamageException)
         {
-            return new Holder(DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified), false, "", 0);
+            return new Holder(DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified ?? 0), false, "", 0);
         }
     }
 

@@ -156,9 +156,9 @@ internal sealed class SnapshotFiles(Repository repository)
         {
             Report(id, e);
             lock (_all)
-                Unreadable[path] = file is null
-                    ? DateTimeOffset.MaxValue
-                    : DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified);
+                Unreadable[path] = file?.Stored.Modified is { } written
+                    ? DateTimeOffset.FromUnixTimeSeconds(written)
+                    : DateTimeOffset.MaxValue;
             return null;
         }
     }

@@ -6,8 +6,8 @@ namespace Holdfast.Adapters.Stores;
 /// <summary>A file or directory in a folder of an <see cref="IObjectStore"/>.</summary>
 /// <param name="Name">Its name in the folder. A bucket lists everything below, with slashes in the names.</param>
 /// <param name="Size">Its size in bytes.</param>
-/// <param name="Modified">When it was written, in seconds since 1970-01-01 UTC.</param>
-internal sealed record StoredObject(string Name, long Size, long Modified)
+/// <param name="Modified">When it was written, in seconds since 1970-01-01 UTC; null if the store does not tell.</param>
+internal sealed record StoredObject(string Name, long Size, long? Modified)
 {
     public bool IsDirectory { get; init; }
 
@@ -36,6 +36,9 @@ internal interface IObjectStore
     /// <summary>The room for <see cref="NewObject.IsBulk"/> files; null if unknown. Deleting data needs the rest, for a lock and an index.</summary>
     static long? RoomForBulk(Capacity disk) =>
         disk.TotalBytes > 0 ? disk.FreeBytes - Math.Min(64 << 20, disk.TotalBytes / 20) : null;
+
+    /// <summary>Whether it takes other files than those that the format names, such as temporary ones.</summary>
+    bool TakesAnyName => true;
 
     /// <summary>The content of a folder; nothing if it does not exist.</summary>
     ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(TreePath folder, CancellationToken cancellation);

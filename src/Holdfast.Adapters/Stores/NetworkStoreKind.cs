@@ -19,7 +19,7 @@ internal abstract class NetworkStoreKind<T>(string name, string description, T d
     /// <summary>Option <c>parallel</c>: concurrent transfers.</summary>
     private protected static StoreOption Parallel { get; } = new("parallel", new CountValue(1, 256), "Maximum number of parallel requests (s3) or files (other kinds).")
     {
-        DefaultInWords = "32, up to 256 for a distant s3 server; 8 for google-drive and rclone",
+        DefaultInWords = "32, up to 256 for a distant s3 server; 8 for google-drive, rclone and rest",
         Set = static (options, value) => options with { Parallel = (int)value },
     };
 

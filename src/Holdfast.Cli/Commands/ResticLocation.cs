@@ -18,14 +18,14 @@ internal static class ResticLocation
         return (kind, rest.Split(':', 2)) switch
         {
             ("s3", _) => OfBucket(rest.Contains("://", StringComparison.Ordinal) ? rest : $"https://{rest}"),
+            ("rest", ["http" or "https", _]) => location,
             ("sftp", [var host, ['/', ..] path]) => $"sftp://{host}{Escape(path)}",
             ("rclone", [var remote, var path]) => $"rclone://{remote}/{Escape(path)}",
             _ => null,
         }
             ?? throw new CommandException(
                 ExitCode.Usage,
-                (kind == "rest" ? "restic's REST server is not supported; reach its directory in another way: " : "")
-                    + "write a server as s3://BUCKET/PREFIX?endpoint=URL, sftp://USER@HOST/PATH or rclone://REMOTE/PATH, and a directory with ./ before it"
+                "write a server as s3://BUCKET/PREFIX?endpoint=URL, sftp://USER@HOST/PATH, rclone://REMOTE/PATH or rest:https://HOST/PATH, and a directory with ./ before it"
             );
     }
 

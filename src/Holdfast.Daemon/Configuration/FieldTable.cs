@@ -12,6 +12,9 @@ internal sealed record Field(string Key, Shape Shape, string Meaning)
     /// <summary>In words, what holds when nobody says anything and <see cref="Default"/> is null.</summary>
     public string? DefaultInWords { get; init; }
 
+    /// <summary>A kind that has another default; null for none.</summary>
+    public (string Kind, string Value)? DefaultOfKind { get; init; }
+
     /// <summary>Kinds of store or job that know the word; empty for all.</summary>
     public IReadOnlyList<string> Kinds { get; init; } = [];
 

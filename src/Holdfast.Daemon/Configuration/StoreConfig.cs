@@ -4,6 +4,7 @@ using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Rclone;
+using Holdfast.Adapters.Stores.Rest;
 using Holdfast.Adapters.Stores.S3;
 using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Engine.Model;
@@ -67,15 +68,18 @@ public sealed record StoreConfig
 
     /// <summary>The files without which it cannot be reached or read.</summary>
     internal IEnumerable<string> SecretFiles =>
-        new[] { Encrypt?.Passphrase, Repository?.Password, S3?.AccessKey, S3?.SecretKey, Sftp?.Password, Rclone?.Password }.Concat(Encrypt?.Keys ?? [])
+        new[] { Encrypt?.Passphrase, Repository?.Password, S3?.AccessKey, S3?.SecretKey, Sftp?.Password, Rclone?.Password, Rest?.Password }.Concat(Encrypt?.Keys ?? [])
             .Select(one => one?.Place == SecretPlace.File ? one.Value : null)
-            .Concat([Sftp?.Identity, Sftp?.ConfigFile, Rclone?.ConfigFile]).OfType<string>();
+            .Concat([Sftp?.Identity, Sftp?.ConfigFile, Rclone?.ConfigFile, Rest?.CaFile]).OfType<string>();
 
     /// <summary>What its provider charges; null when nobody said.</summary>
     public PricesConfig? Prices { get; init; }
 
     /// <summary>The options of a remote of rclone; null for other kinds.</summary>
     public RcloneStoreOptions? Rclone => Network as RcloneStoreOptions;
+
+    /// <summary>The options of a REST server of restic; null for other kinds.</summary>
+    public RestStoreOptions? Rest => Network as RestStoreOptions;
 
     /// <summary>Whether it is a directory of this machine.</summary>
     public bool IsLocal => Kind == LocalKind;

@@ -13,7 +13,7 @@ internal static class StoreFields
     private static readonly string[] Shared = [StoreConfig.LocalKind, "sftp"];
     private static readonly string[] Measured = [StoreConfig.LocalKind, "sftp", "google-drive", "rclone"];
     private static readonly string[] Paid = ["s3", "sftp", "rclone"];
-    private static readonly string[] WithFormat = [StoreConfig.LocalKind, "s3", "sftp", "rclone"];
+    private static readonly string[] WithFormat = [StoreConfig.LocalKind, "s3", "sftp", "rclone", "rest"];
     private static readonly RecordFields<StoreConfig> Of = new(new StoreConfig { Name = "", Kind = "" });
     private static readonly RecordFields<TrashRules> OfTrash = new(TrashRules.Default);
     private static readonly RecordFields<EncryptedStoreOptions> OfEncryption = new();
@@ -61,7 +61,7 @@ internal static class StoreFields
         Of.Values("exclude-if-present", new TextShape("the name of a file, without a directory or wildcards") { IsValid = RuleFile.IsMarker }, "Leave out the content of directories that have a file with one of these names.", (store, names) => store with { Markers = names }) with { Kinds = Local, DefaultInWords = "none" },
         Of.Values("ignore-files", new TextShape("the name of a file, without a directory") { IsValid = RuleFile.IsName }, "Names of files, in any directory, with patterns to leave out, written as in a .gitignore.", (store, names) => store with { IgnoreFiles = names }) with { Kinds = Local, DefaultInWords = "none" },
         Of.Choice("databases", new ChoiceShape("whole", "as-files"), "How to read SQLite databases in use: as a consistent snapshot (whole), or as plain files (as-files).", store => store.Databases, (store, rule) => store with { Databases = rule }) with { Kinds = Shared },
-        Of.Value("format", new ChoiceShape("files", "restic"), "How backups are stored: as plain files, or compressed, deduplicated and encrypted in a restic repository.", (store, format) => store with { Repository = format == "restic" ? new RepositoryOptions() : null }) with { Kinds = WithFormat, Default = "files" },
+        Of.Value("format", new ChoiceShape("files", "restic"), "How backups are stored: as plain files, or compressed, deduplicated and encrypted in a restic repository.", (store, format) => store with { Repository = format == "restic" ? new RepositoryOptions() : null }) with { Kinds = WithFormat, Default = "files", DefaultOfKind = ("rest", "restic") },
         Of.Value("password", new SecretShape(mayStandHere: true), "Password of the repository, without which its data cannot be read, or of the database user: file:PATH, env:NAME or command:PROGRAM.", (store, password) => store.Repository is { } options ? store with { Repository = options with { Password = password } } : store) with { Kinds = [.. WithFormat, .. KindOptions().Single(field => field.Key == "password").Kinds], DefaultInWords = "required with format: restic; otherwise none, or that of the container" },
         Of.Value("snapshot-host", new TextShape("a host name"), "Name under which this machine has its snapshots in the repository. A machine that replaces another continues its history under that name.", (store, host) => store.Repository is { } options ? store with { Repository = options with { Host = host } } : store) with { Kinds = WithFormat, DefaultInWords = "the host name" },
         Of.Section("encrypt", Encrypt, "Encrypt files before they leave this machine.", _ => new EncryptedStoreOptions(), (store, options) => store with { Encrypt = options.Keys.Count == 0 ? null : options }),

@@ -26,7 +26,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     /// <exception cref="ConfigException">The changed configuration would have errors.</exception>
     public BackupChange Plan(BackupArguments request)
     {
-        var given = _present.FindStore(request.Destination) ?? Describe(request.Destination);
+        var given = _present.FindStore(request.Destination) ?? Describe(request);
         var known = _present.Stores.FirstOrDefault(store => store.Name == request.Destination)
             ?? _present.Stores.FirstOrDefault(store => IsSamePlace(store, given));
         var job = known is null ? null : FindJob(known, request);
@@ -348,10 +348,15 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         BackupArguments request
     )
     {
-        var name = NewName(ConfigInit.NameOf(given.Path ?? new Uri(location).Host), "-copy");
+        var name = NewName(ConfigInit.NameOf(given.Path ?? new Uri(given.Rest?.Endpoint ?? location).Host), "-copy");
         var fields = StoreLocation.Fields(request.Destination).Where(field => field.Name != "watch").ToList();
         if (given.S3 is not null && !fields.Exists(field => field.Name is "access-key" or "profile" or "anonymous"))
             fields.AddRange(AccountOfShell());
+        fields.AddRange(
+            StoreLocation.LoginOfShell(fields, sources.Environment, variable =>
+                $"file:{_secrets.Add($"{name}-http-password.secret", sources.Environment[variable] + "\n")}"
+            )
+        );
         var shown = StoreLocation.Fields(location).Where(field => field.Name != "watch").ToList();
         var protection = StoreProtection.Choose(given with { Name = name }, location, shown, request, _secrets);
         string[] settings =
@@ -418,10 +423,10 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
 
     private static bool Sets(string field, string key) => field.StartsWith($"{key}:", StringComparison.Ordinal);
 
-    private StoreConfig Describe(string location) =>
+    private StoreConfig Describe(BackupArguments request) =>
         StoreLocation
             .Load(
-                location,
+                request.Destination,
                 StoreLocation.Backup,
                 sources with
                 {
@@ -429,7 +434,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                     Environment = new Dictionary<string, string>(),
                 },
                 [],
-                null
+                null,
+                request.PasswordFile
             )
             .Stores[0];
 

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Stores.Rest;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 
@@ -5,12 +6,20 @@ namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
 /// The location of a store, for use without a configuration: a directory, <c>sftp://USER@HOST:PORT/PATH</c>,
-/// <c>s3://BUCKET/PREFIX</c> or <c>rclone://REMOTE/PATH</c>. The parameters of a URL are further fields of the store.
+/// <c>s3://BUCKET/PREFIX</c>, <c>rclone://REMOTE/PATH</c> or <c>rest:URL</c>.
+/// The parameters of a URL are further fields of the store.
 /// </summary>
 internal static class StoreLocation
 {
     /// <summary>The name that the store of <c>--backup</c> gets.</summary>
     public const string Backup = "backup";
+
+    private static readonly (string Field, string Variable)[] ResticVariables =
+    [
+        ("user", "RESTIC_REST_USERNAME"),
+        ("http-password", "RESTIC_REST_PASSWORD"),
+        ("ca-file", "RESTIC_CACERT"),
+    ];
 
     /// <summary>A configuration that has only this store.</summary>
     /// <param name="location">An absolute path, or a URL.</param>
@@ -31,7 +40,11 @@ internal static class StoreLocation
     {
         if (password is null && StoreProtection.PasswordAmong(keys) is { } sheet)
             (password, keys) = (sheet, []);
-        var fields = Fields(location).Select(field => $"{field.Name}: {YamlText.Scalar(field.Value)}").ToList();
+        var given = Fields(location).ToList();
+        if (password is null && given.Contains(("kind", "rest")))
+            throw new JobException("a REST server holds repositories in restic's format; add: --password-file FILE");
+        given.AddRange(LoginOfShell(given, sources.Environment, variable => $"env:{variable}"));
+        var fields = given.ConvertAll(field => $"{field.Name}: {YamlText.Scalar(field.Value)}");
         if (password is not null)
             fields.AddRange(StoreProtection.RepositoryFieldsOf($"file:{password}"));
         if (keys.Count > 0)
@@ -48,6 +61,23 @@ internal static class StoreLocation
 
         static string Reference(string file) => YamlText.Scalar($"file:{file}");
     }
+
+    /// <summary>The settings of a REST server that its location lacks, and that restic takes from the environment.</summary>
+    /// <param name="fields">The settings in a location of any kind.</param>
+    /// <param name="environment">The variables.</param>
+    /// <param name="secretOf">Gives a reference to the secret in a variable.</param>
+    public static List<(string Name, string Value)> LoginOfShell(
+        List<(string Name, string Value)> fields,
+        IReadOnlyDictionary<string, string> environment,
+        Func<string, string> secretOf
+    ) =>
+        [
+            .. from one in ResticVariables
+            where fields.Contains(("kind", "rest")) && !fields.Exists(field => field.Name == one.Field)
+            let value = environment.GetValueOrDefault(one.Variable, "")
+            where value.Length > 0
+            select (one.Field, one.Field == "http-password" ? secretOf(one.Variable) : value),
+        ];
 
     /// <summary>Reads a configuration.</summary>
     /// <exception cref="JobException">It has errors.</exception>
@@ -77,6 +107,7 @@ internal static class StoreLocation
             .Where(fields.ContainsKey)
             .Select(name => $"{name}={Folder(name).Replace("%3A", ":", StringComparison.Ordinal)}");
         var port = fields.ContainsKey("port") ? $":{Value("port")}" : "";
+        var user = fields.ContainsKey("user") ? $"?user={Value("user")}" : "";
         return kind switch
         {
             "local" => fields.GetValueOrDefault("path"),
@@ -84,6 +115,7 @@ internal static class StoreLocation
             "sftp" when Folder("path").StartsWith('/') =>
                 $"sftp://{$"{Value("user")}@".TrimStart('@')}{Value("host")}{port}{Folder("path")}",
             "rclone" when Folder("remote").Split("%3A", 2) is [var remote, var folder] => $"rclone://{remote}/{folder}",
+            "rest" => $"{RestStoreOptions.Prefix}{fields.GetValueOrDefault("endpoint")}{user}",
             _ => null,
         };
     }
@@ -92,11 +124,20 @@ internal static class StoreLocation
     /// <exception cref="JobException">It is no such location.</exception>
     public static IEnumerable<(string Name, string Value)> Fields(string location)
     {
-        if (location.StartsWith('/') || !Uri.TryCreate(location, UriKind.Absolute, out var url))
-            return [("kind", "local"), ("path", location), ("watch", "off")];
+        var isRest = location.StartsWith(RestStoreOptions.Prefix, StringComparison.Ordinal);
+        var address = isRest ? location[RestStoreOptions.Prefix.Length..] : location;
+        if (address.StartsWith('/') || !Uri.TryCreate(address, UriKind.Absolute, out var url))
+            return isRest
+                ? throw new JobException("write a REST server as rest:https://USER@HOST:PORT/PATH")
+                : [("kind", "local"), ("path", location), ("watch", "off")];
         if (url.UserInfo.Contains(':', StringComparison.Ordinal))
             throw new JobException(
-                "a URL cannot contain a password; SFTP needs an SSH key or ?ssh-password=file:PATH, and S3 access keys"
+                "a URL cannot contain a password; "
+                    + (
+                        isRest
+                            ? "put it in RESTIC_REST_PASSWORD, or add ?http-password=file:PATH"
+                            : "SFTP needs an SSH key or ?ssh-password=file:PATH, and S3 access keys"
+                    )
             );
         var path = Uri.UnescapeDataString(url.AbsolutePath);
         (string Name, string Value)[] fields = url.Scheme switch
@@ -109,6 +150,12 @@ internal static class StoreLocation
                 ("user", Uri.UnescapeDataString(url.UserInfo)),
                 ("port", url.Port > 0 ? $"{url.Port}" : ""),
             ],
+            "http" or "https" when isRest =>
+            [
+                ("kind", "rest"),
+                ("endpoint", $"{url.Scheme}://{url.Authority}{url.AbsolutePath}"),
+                ("user", Uri.UnescapeDataString(url.UserInfo)),
+            ],
             "s3" => [("kind", "s3"), ("bucket", url.Host), ("prefix", path.Trim('/'))],
             // Names of remotes are case-sensitive, unlike those of hosts.
             "rclone" when url.Host.Length > 0 =>
@@ -117,7 +164,7 @@ internal static class StoreLocation
                 ("remote", $"{location.Split('/', '?')[2]}:{path[1..]}"),
             ],
             _ => throw new JobException(
-                $"'{url.Scheme}://' is not supported; expected a directory, sftp://, s3:// or rclone://"
+                $"'{url.Scheme}://' is not supported; expected a directory, sftp://, s3://, rclone:// or rest:https://"
             ),
         };
         var parameters = url

@@ -176,8 +176,9 @@ public interface IRepository
     ValueTask<long?> FindRoomAsync(CancellationToken cancellation);
 
     /// <summary>Writes a file that belongs to no snapshot, reads it back, and deletes it. Needs no lock.</summary>
+    /// <returns>False if the store takes no file before the repository is created.</returns>
     /// <exception cref="StoreException">One of these failed.</exception>
-    ValueTask TestWritingAsync(CancellationToken cancellation);
+    ValueTask<bool> TestWritingAsync(CancellationToken cancellation);
 
     /// <summary>Tells what the server does with the files: whether it keeps what is deleted, and deletes by itself.</summary>
     /// <exception cref="StoreException">It cannot be asked.</exception>

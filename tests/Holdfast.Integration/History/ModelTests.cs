@@ -130,6 +130,20 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
         Check(server.FieldsOf("NAME"), null, "--restic", Programs.Debian("restic"), server.RepositoryOf("NAME"));
     }
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task Snapshots_in_a_repository_on_a_REST_server_are_restored_as_they_were()
+    {
+        await using var server = new OtherServer();
+        await server.StartAsync("rclone-rest");
+        var restic = await Programs.CurrentAsync("restic");
+        Run(
+            "history.py",
+            [server.FieldsOf("/NAME"), "--restic", restic, server.RepositoryOf("/NAME")],
+            server.ResticVariables
+        );
+    }
+
     // The seeds are of histories that went wrong once.
     [Theory]
     [InlineData("100")]
@@ -175,7 +189,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     private static void Check(string store, string? files, params string[] options) =>
         Run("history.py", [store, .. files is null ? [] : new[] { "--files", $"{files}/NAME" }, .. options]);
 
-    private static void Run(string model, string[] arguments)
+    private static void Run(string model, string[] arguments, params string[] variables)
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to set owners and make devices");
         var seconds = Lanes.IsLong ? Environment.GetEnvironmentVariable("HOLDFAST_MODEL_SECONDS") ?? "600" : "0";
@@ -183,8 +197,8 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
         var script = Path.Combine(AppContext.BaseDirectory, "model", model);
 
         var (code, output) = Shell.Try(
-            $"AWS_ACCESS_KEY_ID={OtherServer.AccessKey} AWS_SECRET_ACCESS_KEY={OtherServer.SecretKey} python3 -B \"$@\"",
-            [script, CliFixture.Executable, "--seed", seed, "--seconds", seconds, .. arguments]
+            $"AWS_ACCESS_KEY_ID={OtherServer.AccessKey} AWS_SECRET_ACCESS_KEY={OtherServer.SecretKey} env \"$@\"",
+            [.. variables, "python3", "-B", script, CliFixture.Executable, "--seed", seed, "--seconds", seconds, .. arguments]
         );
 
         Assert.True(code == 0, output);

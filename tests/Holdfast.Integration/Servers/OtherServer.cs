@@ -27,14 +27,24 @@ public sealed class OtherServer : IAsyncDisposable
     /// <summary>The <c>ssh_config</c> in which an SFTP server is the host <c>server</c>.</summary>
     public string SshConfig => Path.Combine(_directory.Path, "ssh_config");
 
+    /// <summary>The variables with which restic reaches a REST server, each as NAME=VALUE.</summary>
+    public string[] ResticVariables =>
+        ["RESTIC_REST_USERNAME=tests", $"RESTIC_REST_PASSWORD={Password}", $"RESTIC_CACERT={Certificate}"];
+
+    /// <summary>The directory that it serves.</summary>
+    public string Files => Path.Combine(_directory.Path, "files");
+
+    private string Certificate => Path.Combine(_directory.Path, "server.pem");
+
     private string RcloneConfig => Path.Combine(_directory.Path, "rclone.conf");
 
-    private string Endpoint => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_port}");
+    private string Endpoint => string.Create(CultureInfo.InvariantCulture, $"{(Kind == "rest" ? "https" : "http")}://127.0.0.1:{_port}");
 
     private string Kind =>
         _name switch
         {
             "rclone-webdav" or "rclone-anycase" => "rclone",
+            "rclone-rest" or "rclone-appending" => "rest",
             "rclone-sftp" or "dropbear" or "proftpd" => "sftp",
             _ => "s3",
         };
@@ -80,13 +90,14 @@ public sealed class OtherServer : IAsyncDisposable
         {
             "s3" => $"kind: s3, endpoint: \"{Endpoint}\", bucket: {Bucket}, prefix: {place}, part-size: 5M, "
                 + $"access-key: {AccessKey}, secret-key: \"{SecretKey}\"",
+            "rest" => $"kind: rest, endpoint: \"{Endpoint}{place}\", user: tests, http-password: {Password}, ca-file: {Certificate}",
             "sftp" => $"kind: sftp, host: server, path: {place}, ssh-config: {SshConfig}",
             _ =>
                 $"kind: rclone, remote: \"server:{place}\", rclone-config: {RcloneConfig}, rclone-program: {_program}, flush-wait: 0s",
         };
 
-    /// <summary>What restic calls a place in the bucket.</summary>
-    public string RepositoryOf(string place) => $"s3:{Endpoint}/{Bucket}/{place}";
+    /// <summary>What restic calls a place in the bucket, or on a REST server.</summary>
+    public string RepositoryOf(string place) => Kind == "rest" ? $"rest:{Endpoint}{place}/" : $"s3:{Endpoint}/{Bucket}/{place}";
 
     /// <summary>Opens a store for writing.</summary>
     public ValueTask<IStore> OpenAsync(string place)

@@ -13,12 +13,13 @@ public sealed class ResticLocationTests
     [InlineData("sftp:ada@nas:/srv/what?", "sftp://ada@nas/srv/what%3F")]
     [InlineData("rclone:Drive:backups/lab", "rclone://Drive/backups/lab")]
     [InlineData("s3://bucket/prefix", "s3://bucket/prefix")]
+    [InlineData("rest:https://ada@nas:8000/ada", "rest:https://ada@nas:8000/ada")]
     [InlineData("./s3:disk", "./s3:disk")]
     public void A_location_of_restic_becomes_a_URL(string location, string url) =>
         Assert.Equal(url, ResticLocation.AsUrl(location));
 
     [Theory]
-    [InlineData("rest:http://nas:8000/")]
+    [InlineData("rest:nas:8000/")]
     [InlineData("sftp:nas:relative")]
     [InlineData("s3:storage.example")]
     [InlineData("s3:https://ada:hunter2@storage.example/bucket")]

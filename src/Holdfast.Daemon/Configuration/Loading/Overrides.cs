@@ -64,7 +64,8 @@ internal sealed class Overrides(SettingsMap settings, List<ConfigError> errors, 
             }
             // Without a kind nobody knows which words belong.
             if (field.Default is null || (kind is null && field.Kinds.Count > 0)) continue;
-            if (field.Shape is ScalarShape shape && shape.Parse(field.Default.Replace("{state}", stateDirectory, StringComparison.Ordinal), context) is { } value)
+            var text = field.DefaultOfKind is { } other && other.Kind == kind ? other.Value : field.Default;
+            if (field.Shape is ScalarShape shape && shape.Parse(text.Replace("{state}", stateDirectory, StringComparison.Ordinal), context) is { } value)
                 settings.Set(path, new Setting(field, value, Origin.Default));
         }
     }

@@ -15,6 +15,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         {
             if (store.S3 is { } s3) Bucket(s3, $"stores.{store.Name}.", store.Place);
             if (store.Drive is { } drive) Drive(drive, store, $"stores.{store.Name}.");
+            if (store.Rest is not null) Rest(store, $"stores.{store.Name}.");
             if (store.S3 is null) Uncounted(store, $"stores.{store.Name}.prices.");
             if (store.Encrypt is null) Unencrypted($"stores.{store.Name}.encrypt.");
             Share(store, $"stores.{store.Name}.");
@@ -87,7 +88,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
     private void Repository(StoreConfig store, string at)
     {
         var check = new SectionCheck(at, store.Place, settings, config, errors, warnings);
-        if (settings.IsBroken(at + "format") || store.Dumps is not null) return;
+        if (settings.IsBroken(at + "format") || store.Dumps is not null || store is { Rest: not null, Repository: null }) return;
         if (store.Repository is null)
         {
             foreach (var word in ((string[])["password", "snapshot-host"]).Where(word => settings.Find(at + word) is not null))
@@ -143,7 +144,16 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         if (text is null) return;
         if (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.UserInfo.Length == 0
             && (mayHavePath ? url.Query.Length == 0 : url.PathAndQuery == "/")) return;
-        errors.Add(new ConfigError(settings.Find(at + "endpoint")!.Origin, at + "endpoint", $"'{text}'", "http:// or https://, a host, and optionally a port"));
+        var (shown, advice) = text.Contains('@', StringComparison.Ordinal) ? ("a URL with a login", "give that in fields of its own") : ($"'{text}'", null);
+        errors.Add(new ConfigError(settings.Find(at + "endpoint")!.Origin, at + "endpoint", shown, "http:// or https://, a host, and optionally a port", advice));
+    }
+
+    private void Rest(StoreConfig store, string at)
+    {
+        var (check, rest) = (new SectionCheck(at, store.Place, settings, config, errors, warnings), store.Rest!);
+        Endpoint(rest.Endpoint is "" ? null : rest.Endpoint, at, mayHavePath: true);
+        if (store.Repository is null) check.Error("format", "'files'", "'restic'", "a REST server holds only repositories");
+        if (rest is { User: null, Password: not null }) check.Error("user", "nothing", "the user name for http-password");
     }
 
     private void Drive(DriveStoreOptions drive, StoreConfig store, string at)

@@ -86,7 +86,11 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
 
     private static async Task<List<CheckRow>> TestAsync(string name, IRepository repository, CancellationToken cancellation)
     {
-        try { await repository.TestWritingAsync(cancellation); }
+        try
+        {
+            if (!await repository.TestWritingAsync(cancellation))
+                return [Row("write", name, Severity.Info, "not tested: there is no repository yet, and the first run creates it")];
+        }
         catch (StoreException e) { return [Row("write", name, Severity.Error, e.Cause, e.Advice)]; }
         List<CheckRow> rows = [Row("write", name, Severity.Info, "may write: a test file was saved and read back")];
         try { rows.AddRange((await repository.ExamineAsync(cancellation)).Select(found => Row(found.Code, name, found.Severity, found.Message, found.Advice))); }

@@ -80,6 +80,7 @@ public sealed partial class ConfigDocumentTests
             "`server`" => $"{stores}server: {{ {example} }}\n",
             "Fields of a store" when field.Key is "profile" or "anonymous" => $"stores:\n  bucket:\n{Lines(field.Key, example, "kind: s3", "bucket: lab-backup", "region: eu-west-1")}",
             "Fields of a store" when field.Kinds is ["s3", ..] => $"stores:\n  bucket:\n{Lines(field.Key, example, "kind: s3", "bucket: lab-backup", "region: eu-west-1", "access-key: env:KEY", "secret-key: env:SECRET")}",
+            "Fields of a store" when field.Kinds is ["rest"] => $"stores:\n  nas:\n{Lines(field.Key, example, "kind: rest", "endpoint: https://nas.example.org/lab", "user: lab", "password: env:PASSWORD")}",
             "Fields of a store" when field.Kinds is [var kind, ..] && kind != "local" => $"stores:\n  other:\n{Lines(field.Key, example, RequiredBy(kind, heading))}",
             "`notifications`" => $"{stores}notifications:\n  channels: {{ chat: {{ kind: slack, url: env:CHAT }} }}\n  {example}\n".Replace(field.Key == "channels" ? "  channels: { chat: { kind: slack, url: env:CHAT } }\n" : "\0", "", StringComparison.Ordinal),
             "Fields of a channel" => $"{stores}notifications:\n  channels:\n    it:\n{Lines(field.Key, example, OfChannel(field))}",

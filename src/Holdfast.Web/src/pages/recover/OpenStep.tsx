@@ -9,7 +9,7 @@ import { fieldsOnSheet, needsPassphrase } from "../../configuration/sheets";
 import { latestText, useSaveConfiguration } from "../../configuration/useConfiguration";
 import { errorsOf, type Errors } from "../start/answers";
 import { PlaceFields } from "../start/PlaceFields";
-import { emptyPlace, holdsRepository, placeOfFields, storeOf } from "../start/places";
+import { backupKinds, emptyPlace, holdsRepository, placeOfFields, storeOf } from "../start/places";
 import css from "../start/StartPage.module.css";
 import { StepForm } from "../start/StepForm";
 import { ConnectDialog } from "../stores/ConnectDialog";
@@ -68,8 +68,9 @@ export function OpenStep({ next }: { readonly next: (opened: Opened) => void }):
       if (password !== "")
         return inspect(asRepository(await holdfast.settings.saveSecret("restic-password", password)));
       const [key] = keys;
-      if (key !== undefined && texts.some((text) => fieldsOnSheet(text).format === "restic"))
+      if (key !== undefined && (kind === "rest" || texts.some((text) => fieldsOnSheet(text).format === "restic")))
         return inspect(asRepository(key));
+      if (kind === "rest") throw new Error("Enter the password of the repository.");
       try {
         await inspect({ store: { kind, fields }, keys: [...new Set(keys)] });
       } catch (error) {
@@ -133,6 +134,7 @@ export function OpenStep({ next }: { readonly next: (opened: Opened) => void }):
           legend="Place of the backup"
           name="to"
           place={place}
+          kinds={backupKinds}
           errors={errors}
           directory={{
             label: "Directory of the backup",

@@ -11,6 +11,7 @@ interface Props {
   /** The name of the place in errors. */
   readonly name: "from" | "to";
   readonly place: Place;
+  readonly kinds?: typeof placeKinds;
   readonly errors: Errors;
   readonly directory: { readonly label: string; readonly description: string; readonly placeholder: string };
   readonly onChange: (place: Place) => void;
@@ -18,12 +19,12 @@ interface Props {
 }
 
 /** Asks for a place: a directory of the machine, a bucket, a server or a cloud drive. */
-export function PlaceFields({ legend, name, place, errors, directory, onChange, children }: Props): ReactNode {
+export function PlaceFields({ legend, name, place, kinds = placeKinds, errors, directory, onChange, children }: Props): ReactNode {
   const set = (key: string, value: string): void => onChange({ ...place, fields: { ...place.fields, [key]: value } });
   return (
     <fieldset className={css.place}>
       <legend>{legend}</legend>
-      <SegmentedControl aria-label={`${legend}: kind of place`} fullWidth withItemsBorders={false} className={css.kinds} data={[...placeKinds]} value={place.kind} onChange={(kind: PlaceKind) => onChange(placeOfKind(kind))} />
+      <SegmentedControl aria-label={`${legend}: kind of place`} fullWidth withItemsBorders={false} className={css.kinds} data={[...kinds]} value={place.kind} onChange={(kind: PlaceKind) => onChange(placeOfKind(kind))} />
       {place.kind === "local" && <DirectoryField {...directory} value={place.fields.path ?? ""} error={errors[`${name}.path`]} onChange={(path) => set("path", path)} />}
       {place.kind !== "local" && (
         <div className={css.pair}>

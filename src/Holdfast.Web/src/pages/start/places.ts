@@ -1,5 +1,5 @@
 /** A kind of place that the guide can set up. */
-export type PlaceKind = "local" | "s3" | "sftp" | "google-drive" | "rclone";
+export type PlaceKind = "local" | "s3" | "sftp" | "google-drive" | "rclone" | "rest";
 
 /** Where data is, or where copies go, as typed. */
 export interface Place {
@@ -30,6 +30,9 @@ export const placeKinds: readonly { readonly value: PlaceKind; readonly label: s
   { value: "rclone", label: "Other cloud" },
 ];
 
+/** The places in which a backup can be found. */
+export const backupKinds: typeof placeKinds = [...placeKinds, { value: "rest", label: "restic server" }];
+
 const isOther = ({ provider }: Place["fields"]): boolean => provider === "other";
 
 /** The fields of each kind of place, except for directories of the machine. */
@@ -56,6 +59,11 @@ export const placeFields: Readonly<Record<Exclude<PlaceKind, "local">, readonly 
     { key: "root", label: "Folder in the Drive", isOptional: true },
   ],
   rclone: [{ key: "remote", label: "Remote and folder", placeholder: "onedrive:backups", description: "Dropbox, OneDrive, Nextcloud and many others, through rclone. Set up the remote on this machine first, with the command: rclone config" }],
+  rest: [
+    { key: "endpoint", label: "Address of the repository", placeholder: "https://nas.example.org:8000/laptop" },
+    { key: "user", label: "User name", isOptional: true },
+    { key: "http-password", label: "Password of the user", input: "secret", isShown: ({ user = "" }) => user.trim() !== "" },
+  ],
 };
 
 /** Whether a place can have a repository in restic's format. */
@@ -96,7 +104,7 @@ export function typedFields(place: Place): Readonly<Record<string, string>> {
 
 /** The place with the fields of a recovery sheet; undefined if the guide has no such kind. */
 export function placeOfFields({ kind, ...fields }: Readonly<Record<string, string>>): Place | undefined {
-  const known = placeKinds.find(({ value }) => value === kind)?.value;
+  const known = backupKinds.find(({ value }) => value === kind)?.value;
   if (known === undefined) return undefined;
   return { kind: known, fields: { ...placeOfKind(known).fields, ...fields, ...(known === "s3" && "endpoint" in fields && { provider: "other" }) } };
 }
