@@ -204,27 +204,34 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         CancellationToken cancellation
     )
     {
-        var found = new List<(FoundCopy Copy, DateTimeOffset Time)>();
+        var found = new List<(string Store, StorePath Name, SavedTree Tree, DateTimeOffset Time)>();
         foreach (var store in RepositoriesOf(path))
         {
-            if (
-                await ForeignNames.FindAtAsync(config, RecordsOf(store), store, path, moment, cancellation)
-                is not var (name, saved)
-            )
-                continue;
-            // restic may have had other exclusions for each repository.
-            var selections = await new SavedTree(RecordsOf(store), [saved]).FindSelectionsAsync(cancellation);
-            var part = CopyPart.Of(selections[0], name.Path);
-            var copy = new FoundCopy(store, at) { Name = name == path ? null : name, Part = part };
-            found.Add((copy, saved.Found!.Snapshot.Time));
+            var records = RecordsOf(store);
+            if (await ForeignNames.FindAtAsync(config, records, store, path, moment, cancellation) is var (name, saved))
+                found.Add((store, name, new SavedTree(records, [saved]), saved.Found!.Snapshot.Time));
         }
-        return
-        [
-            .. from one in found
-            let newest = found.MaxBy(other => other.Time)
-            orderby one.Time descending
-            select one.Time < newest.Time ? one.Copy with { Newer = new NewerCopy(newest.Copy.Store) } : one.Copy,
-        ];
+        found = [.. found.OrderByDescending(one => one.Time)];
+        var copies = new List<FoundCopy>();
+        foreach (var (i, (store, name, tree, time)) in found.Index())
+        {
+            // restic may have had other exclusions for each repository.
+            var part = CopyPart.Of((await tree.FindSelectionsAsync(cancellation))[0], name.Path);
+            var omitted = new HashSet<TreePath>();
+            foreach (var older in found.Skip(i + 1))
+                omitted.UnionWith(
+                    await UnrecordedExclusions.FindAsync((tree, name.Path), (older.Tree, older.Name.Path), cancellation)
+                );
+            copies.Add(
+                new FoundCopy(store, at)
+                {
+                    Name = name == path ? null : name,
+                    Part = omitted.Count == 0 ? part : part with { Omitted = omitted },
+                    Newer = time < found[0].Time ? new NewerCopy(found[0].Store) : null,
+                }
+            );
+        }
+        return copies;
     }
 
     // The restore itself names those in the repository that it reads.

@@ -68,7 +68,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
             if (
                 selection is null
                     ? request.At is not null && covered.Count > 0
-                    : covered.Exists(part => Selection.All.Equals(part.Selection))
+                    : covered.Exists(part => Selection.All.Equals(part.Selection) && part.Omitted is null)
             )
                 continue;
             yield return (
@@ -133,6 +133,12 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
 /// <param name="Path">The name of the path, as the rules of that job see it.</param>
 internal sealed record CopyPart(Selection? Selection, int Archived, TreePath Path = default)
 {
+    /// <summary>What it lacks besides, relative to the path; null for nothing.</summary>
+    public IReadOnlySet<TreePath>? Omitted { get; init; }
+
+    /// <summary>Whether an entry is among those, or below one.</summary>
+    public bool Omits(TreePath inside) => Omitted is not null && inside.AndAbove().Any(Omitted.Contains);
+
     /// <summary>What a job that keeps its source has of a path.</summary>
     public static CopyPart Of(JobConfig job, TreePath path) =>
         Of(new Selection(job.Filters, JobRules.Limits(job)), path);

@@ -173,7 +173,7 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     private List<TreePath> PathsIn(RecordedCopy series, RecordedNames theirs, RecordedNames own) =>
         [
             .. own.PlacesBelow(path)
-                .Select(place => series.Host.Length == 0 ? ForeignNames.AsSavedIn(series, place) ?? place : place)
+                .SelectMany(place => series.Host.Length == 0 ? ForeignNames.PartsIn(series, place) : [place])
                 .SelectMany(theirs.PartsOf),
         ];
 

@@ -132,7 +132,7 @@ public sealed record RestoreRequest
 
     /// <summary>Whether one of <see cref="Covered"/> decides about an entry with a path in the copy.</summary>
     internal bool IsCovered(TreePath path, Entry entry) =>
-        Covered.Any(job => job.Selection!.Includes(path.Rebase(Path, job.Path), entry, At ?? DateTimeOffset.MaxValue));
+        Covered.Any(job => job.Selection!.Includes(path.Rebase(Path, job.Path), entry, At ?? DateTimeOffset.MaxValue) && !job.Omits(path.Rebase(Path, TreePath.Root)));
 
     /// <summary>The top directory and the location of the source that has <see cref="Path"/>; null if a copy was named.</summary>
     internal (TreePath Top, string Location)? Source { get; init; }

@@ -502,17 +502,22 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.Equal(isNamed, told.Contains("included-unlike-restic", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task What_restic_left_out_of_the_newest_repository_comes_from_the_other()
+    [Theory]
+    [InlineData("--exclude=photos")]
+    [InlineData("--exclude-file=patterns")]
+    public async Task What_restic_left_out_of_the_newest_repository_comes_from_the_other(string option)
     {
+        Stage.Write("patterns", "photos\n");
+        Stage.Write("data/mail/deleted", "deleted since");
         Stage.Write("data/doc", "older");
         Stage.Write("data/photos/p", "photo");
         await _repository.ResticAsync("init");
         await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", Stage.Place("data"));
         Directory.Move(Stage.Place("one"), Stage.Place("plain"));
-        Stage.Write("data/doc", "newer");
+        File.WriteAllText(Stage.Place("data/doc"), "newer");
+        File.Delete(Stage.Place("data/mail/deleted"));
         await _repository.ResticAsync("init");
-        await _repository.ResticAsync("backup", "--time=2024-01-02 10:00:00", "--exclude=photos", Stage.Place("data"));
+        await _repository.ResticAsync("backup", "--time=2024-01-02 10:00:00", option, Stage.Place("data"));
         ConfigureJob("data", "[plain, one]");
         const string Repository = "path: plain, format: restic, password: \"file:password\"";
         Stage.Write(

@@ -88,6 +88,22 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.Equal(isNamed, told.Contains("has a newer snapshot", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("above/data")]
+    [InlineData("above/data/sub")]
+    public async Task A_restore_names_a_newer_snapshot_that_restic_made_through_a_link(string path)
+    {
+        Stage.Write("data/sub/file", "first");
+        await _repository.RunAsync("run");
+        Directory.CreateSymbolicLink(_repository.Place("above"), _repository.Place(""));
+        File.WriteAllText(_repository.Place("data/sub/file"), "changed since");
+        await _repository.ResticAsync("backup", _repository.Place(path));
+
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--to", "./back");
+
+        Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_directories_above_a_snapshot_of_restic_come_back_as_closed_as_they_were()
     {
