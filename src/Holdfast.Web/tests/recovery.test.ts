@@ -1,9 +1,11 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { parse } from "yaml";
 import { dashboardPerTest } from "./support/dashboards";
-import { TestDaemon } from "./support/TestDaemon";
+import { freePort, TestDaemon } from "./support/TestDaemon";
 import { Walk } from "./support/Walk";
 
 const openDashboard = dashboardPerTest();
@@ -153,6 +155,45 @@ jobs: { nightly: { kind: backup, from: home, to: disk } }
     expect(await page.getByRole("region", { name: "Copies of your data" }).innerText()).toMatch(/Encrypted\s+yes/);
   },
 );
+
+it("a repository on a REST server opens with the login and its password", async ({ onTestFinished }) => {
+  const endpoint = `http://127.0.0.1:${await freePort()}`;
+  old = await TestDaemon.create(`stores:
+  home: { kind: local, path: home }
+  nas: { kind: rest, endpoint: "${endpoint}/lab", user: ada, http-password: "file:login", password: "file:password", snapshot-host: lost }
+jobs: { nightly: { kind: backup, from: home, to: nas } }
+`);
+  old.write("password", "open sesame", 0o600);
+  old.write("login", "let me in", 0o600);
+  old.write("home/letter.txt", "Dear");
+  old.makeDirectory("served");
+  const server = spawn("rclone", ["serve", "restic", "--addr", new URL(endpoint).host, join(old.directory, "served")], {
+    env: { PATH: process.env.PATH, RCLONE_CONFIG: "/dev/null", RCLONE_USER: "ada", RCLONE_PASS: "let me in" },
+  });
+  onTestFinished(() => void server.kill());
+  await once(server.stderr, "data");
+  old.run("run");
+  old.remove("home");
+  const walk = await begin();
+  const { page } = walk.dashboard;
+
+  await page.getByText("restic server").click();
+  await walk.type({
+    "Address of the repository": `${endpoint}/lab`,
+    "User name (optional)": "ada",
+    "Password of the user": "let me in",
+    "Password, if it is a restic repository": "open sesame",
+  });
+  await walk.look("recover-rest");
+  await walk.button("Open the backup").click();
+  await walk.button("Restore").click();
+  await page.getByText("Your files are back").waitFor();
+  await walk.link("Go to overview").click();
+  await page.getByText("2 jobs healthy").waitFor();
+
+  expect(read(old, "home/letter.txt")).toBe("Dear");
+  expect(read(fresh, "holdfast.yaml")).not.toContain("let me in");
+});
 
 it("the form of a store shows no typed key, and makes one with a sheet", async () => {
   old = await TestDaemon.create("stores: { disk: { kind: local, path: disk } }\n");
