@@ -27,7 +27,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
             // A run over one path below a directory examines the directory, but does not list it.
             if (covered.Covers(key.Path, isWhole: key.Code is Finding.Unlisted or Finding.NotCopied)) unseen.Add(known.Id);
         }
-        var seen = findings.Where(finding => _open.TryGetValue(Key(finding), out var known) && Touch(known, finding, unseen)).ToHashSet(ReferenceEqualityComparer.Instance);
+        var seen = findings.Where(finding => _open.TryGetValue(Key(finding), out var known) && !IsLater(known, finding) && Touch(known, finding, unseen)).ToHashSet(ReferenceEqualityComparer.Instance);
         // Room is made before it is taken.
         foreach (var (key, known) in _open.Where(pair => unseen.Contains(pair.Value.Id)).ToList())
         {
@@ -43,13 +43,20 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         }
         CountMore(scope, left);
         return new FindingChange(_opened, _closed);
+
+        bool IsLater(OpenFinding known, Finding finding)
+        {
+            var isLater = finding.IsOfEvent && known.Subject is not null && known.Subject != finding.Subject;
+            if (isLater) unseen.Add(known.Id);
+            return isLater;
+        }
     }
 
     private static (string Code, TreePath Path, string? Store) Key(Finding finding) => (finding.Code, finding.Path, finding.Store);
 
     private void ReadOpen()
     {
-        var row = connection.Prepare("SELECT id, code, path, store, more, severity, since FROM findings WHERE job = ?1 AND (store IS NULL OR store = ?2) AND closed IS NULL").Bind(1, job).Bind(2, store);
+        var row = connection.Prepare("SELECT id, code, path, store, more, severity, since, subject FROM findings WHERE job = ?1 AND (store IS NULL OR store = ?2) AND closed IS NULL").Bind(1, job).Bind(2, store);
         while (row.Step())
         {
             var code = row.Text(1);
@@ -58,7 +65,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
                 _more[code] = (row.Int64(0), row.Int64(4), (Severity)row.Int32(5));
                 continue;
             }
-            _open[(code, TreePath.Trusted(row.Bytes(2).ToArray()), row.TextOrNull(3))] = new OpenFinding(row.Int64(0), (Severity)row.Int32(5), Values.Moment(row.Text(6)));
+            _open[(code, TreePath.Trusted(row.Bytes(2).ToArray()), row.TextOrNull(3))] = new OpenFinding(row.Int64(0), (Severity)row.Int32(5), Values.Moment(row.Text(6)), row.TextOrNull(7));
             _kept[code] = _kept.GetValueOrDefault(code) + 1;
         }
     }
@@ -98,7 +105,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         var kept = _kept.GetValueOrDefault(finding.Code);
         if (kept >= MaxPerCode) return false;
         var id = Insert(finding, 0);
-        _open[Key(finding)] = new OpenFinding(id, finding.Severity, Values.Moment(now));
+        _open[Key(finding)] = new OpenFinding(id, finding.Severity, Values.Moment(now), finding.Subject);
         if (!finding.IsOfConfiguration || !TakeMark(id, finding)) _opened.Add(finding);
         _kept[finding.Code] = kept + 1;
         return true;
@@ -152,5 +159,5 @@ internal sealed class FindingWriter(Connection connection, string job, string st
     private static string MoreText(long more) => string.Create(CultureInfo.InvariantCulture, $"{more} more of these, {more + MaxPerCode} in total; only {MaxPerCode} are listed");
 
     /// <summary>An open finding as it is stored.</summary>
-    private readonly record struct OpenFinding(long Id, Severity Severity, DateTimeOffset Since);
+    private readonly record struct OpenFinding(long Id, Severity Severity, DateTimeOffset Since, string? Subject);
 }

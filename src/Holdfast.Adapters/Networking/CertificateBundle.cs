@@ -33,6 +33,12 @@ internal sealed class CertificateBundle(string setting, string file)
         }
         if (chain.Build(own))
             return true;
+        // The file may have the server's own certificate instead of its authority.
+        if (
+            chain.ChainPolicy.CustomTrustStore.Any(one => one.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))
+            && chain.ChainStatus.All(one => one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot)
+        )
+            return true;
         var causes = string.Join(", ", chain.ChainStatus.Select(status => status.Status).Distinct());
         throw new AuthenticationException($"its certificate is not valid ({causes}), also with {setting} ({file})");
     }

@@ -17,6 +17,7 @@ internal readonly record struct PlainBlob(byte[] Buffer, int Length) : IDisposab
 internal sealed class BlobReader(Repository repository) : IAsyncDisposable
 {
     private readonly PackPages _pages = new(repository);
+    private readonly TreeCache _trees = new(repository.Index);
 
     /// <summary>Reads a blob.</summary>
     /// <param name="blob">The blob.</param>
@@ -76,7 +77,11 @@ internal sealed class BlobReader(Repository repository) : IAsyncDisposable
 
     public bool IsRemote => repository.Files.IsRemote;
 
-    public ValueTask DisposeAsync() => _pages.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _pages.DisposeAsync();
+        _trees.Save();
+    }
 
     private IReadOnlyList<BlobCopy> Find(Blob blob)
     {
@@ -86,10 +91,9 @@ internal sealed class BlobReader(Repository repository) : IAsyncDisposable
 
     private async ValueTask<PlainBlob> ReadAsync(BlobCopy copy, bool isRepeated, CancellationToken cancellation)
     {
-        var (blob, pack, id) = (copy.Packed, copy.Pack, copy.Packed.Blob.Id);
-        // Pruning reads all trees again and again.
-        byte[]? key = blob.Blob.IsTree && repository.Files.IsRemote ? [.. pack.Bytes, .. id.Bytes] : null;
-        var cached = key is null || isRepeated || copy.IsDamaged ? null : repository.Index.Get(CachedKind.Tree, key);
+        var (blob, pack) = (copy.Packed, copy.Pack);
+        var isCached = blob.Blob.IsTree && repository.Files.IsRemote;
+        var cached = !isCached || isRepeated || copy.IsDamaged ? null : _trees.Find(copy);
         var stored = cached ?? ArrayPool<byte>.Shared.Rent(blob.Length);
         var plain = new PlainBlob(ArrayPool<byte>.Shared.Rent(blob.PlainLength()), blob.PlainLength());
         try
@@ -104,8 +108,8 @@ internal sealed class BlobReader(Repository repository) : IAsyncDisposable
             // Its pack was only away, or was put back from a copy of the repository.
             if (copy.IsDamaged)
                 repository.Index.RemoveDamage(pack, blob.Blob);
-            if (key is not null && cached is null)
-                repository.Index.Put(CachedKind.Tree, key, stored.AsSpan(0, length));
+            if (isCached && cached is null)
+                _trees.Add(copy, stored[..length]);
             return plain;
         }
         finally

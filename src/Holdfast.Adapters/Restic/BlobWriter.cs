@@ -41,6 +41,9 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     // Half of the last pack whose upload broke. It grows again while uploads succeed.
     private volatile int _sizeByBreaks = PackSize;
 
+    /// <summary>The size of the smallest pack for which the store had no room; 0 for none.</summary>
+    public long RefusedBytes { get; private set; }
+
     /// <summary>The size of the next packs on a server, after one took some time.</summary>
     public static int SizeAfter(int length, TimeSpan took) =>
         (int)Math.Clamp(length * (UploadTime / took), SmallestPack, PackSize);
@@ -145,7 +148,11 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         catch (Exception e)
         {
             lock (_gate)
+            {
                 _failure ??= ExceptionDispatchInfo.Capture(e);
+                if (e is StoreException { Fault: StoreFault.Full } && (RefusedBytes == 0 || pack.Length < RefusedBytes))
+                    RefusedBytes = pack.Length;
+            }
         }
     }
 

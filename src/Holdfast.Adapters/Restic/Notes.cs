@@ -46,6 +46,12 @@ internal static class Notes
     /// <summary>The size of the reserve that this machine has created; 0 if there may be none.</summary>
     public const string Reserve = "reserve";
 
+    /// <summary>The bytes that all packs are estimated to have room for, and when the store last refused one.</summary>
+    public const string Quota = "quota";
+
+    /// <summary>Whether this machine has released a lock, and could not delete it.</summary>
+    public static string AbandonedOf(ObjectId held) => $"abandoned/{held}";
+
     /// <summary>The steady time since which a rule limits the age of a snapshot of deleted files.</summary>
     public static string LimitedOf(SnapshotFile snapshot) => $"limited/{snapshot.Id}";
 

@@ -75,7 +75,9 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         [.. files.Where(file => file.Value < PackFormat.MaxBlobs / 2).Select(file => file.Key)];
 
     private bool IsRecent(ObjectId pack) =>
-        !isThorough && _listed.TryGetValue(pack, out var file) && repository.Now - (file.Stored.Modified ?? repository.NoteSeen(pack)) < UnlistedFor;
+        !isThorough
+        && _listed.TryGetValue(pack, out var file)
+        && repository.Now - (file.Stored.Modified ?? repository.NoteSeen(pack)) < UnlistedFor;
 
     private async Task FindUsesAsync(CancellationToken cancellation)
     {

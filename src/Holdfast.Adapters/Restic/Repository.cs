@@ -73,6 +73,14 @@ internal sealed class Repository(
     /// <summary>Whether a noted time is less than some days ago.</summary>
     public bool IsRecent(string name, int days = 1) => Now - Note(name) is >= 0 and var age && age < days * Notes.Day;
 
+    /// <summary>Asks the store whether snapshots may be deleted, without deleting any, and notes the answer.</summary>
+    public async Task<bool> MayDeleteAsync(CancellationToken cancellation)
+    {
+        var isAllowed = await files.Objects.MayDeleteAsync(cancellation);
+        Note(Notes.DeletionDenied, isAllowed ? 0 : Now);
+        return isAllowed;
+    }
+
     /// <summary>Since when this machine knows that a file exists.</summary>
     /// <param name="file">The file.</param>
     /// <param name="age">The seconds for which it is known to have existed before, if it is seen for the first time.</param>

@@ -35,10 +35,23 @@ internal sealed class RepositoryCheck(
             .Where(file => !file.Stored.IsCold && (reads(file.Path) || suspects.Contains(file.Id) || HasTrees(file)))
             .ToList();
         progress.TotalBytes += packs.Sum(file => file.Stored.Size);
-        await Parallel.ForEachAsync(packs, repository.Files.AtOnce(8, cancellation), CheckPackAsync);
+        var (generation, lacking) = (repository.Index.Generation, new List<Lack>());
+        // Packs keep the processors busy while the walk waits for the index.
+        Func<CancellationToken, Task>[] parts =
+        [
+            token => Parallel.ForEachAsync(packs, repository.Files.AtOnce(8, token), CheckPackAsync),
+            async token => lacking = await WalkAsync(token),
+        ];
+        await Parallel.ForEachAsync(
+            parts,
+            new ParallelOptions { MaxDegreeOfParallelism = parts.Length, CancellationToken = cancellation },
+            (part, token) => new ValueTask(part(token))
+        );
         foreach (var id in suspects.Where(id => !listed.ContainsKey(id)))
             ReportPack(RepositoryFiles.PathOf(RepositoryFiles.Data, id), "this pack is missing");
-        await CheckTreesAsync(cancellation);
+        // The walk may have passed blobs before their damage was found.
+        foreach (var lack in repository.Index.Generation == generation ? lacking : await WalkAsync(cancellation))
+            repository.Report(lack.File, lack.Problem, lack.Remedy, lack.Run);
         var isDoubtful =
             _hasInvalidTree || repository.Config.Damage is not null || snapshots.All.Any(one => one.MayBeCut);
         return new CheckedRepository(
@@ -108,10 +121,10 @@ internal sealed class RepositoryCheck(
         repository.Note(Notes.Pruned, 0);
     }
 
-    private async Task CheckTreesAsync(CancellationToken cancellation)
+    private async Task<List<Lack>> WalkAsync(CancellationToken cancellation)
     {
         await using var reader = new BlobReader(repository);
-        var missing = new List<Blob>();
+        var (missing, found) = (new List<Blob>(), new List<Lack>());
         var walk = new TreeWalk(repository, reader) { SawBlob = Saw, SawTree = SawTree };
         foreach (var snapshot in snapshots.All.OrderBy(one => one.Time))
         {
@@ -124,19 +137,18 @@ internal sealed class RepositoryCheck(
                 continue;
             var what = problem is null ? $"{lost} of its blobs" : $"directories ({problem})";
             var path = RepositoryFiles.PathOf(RepositoryFiles.Snapshots, snapshot.Id);
-            repository.Report(
-                path,
-                $"snapshot {SnapshotSeries.RunOf(snapshot)} lacks {what}, and so may later ones",
-                Advice,
-                SnapshotSeries.RunOf(snapshot)
-            );
+            var run = SnapshotSeries.RunOf(snapshot);
+            found.Add(new Lack(path, $"snapshot {run} lacks {what}, and so may later ones", Advice, run));
         }
         if (NeedsUnlisted(walk.Blobs))
-            repository.Report(
-                TreePath.From(RepositoryFiles.Index),
-                "it lacks packs that snapshots need, so restic cannot restore these",
-                "the next backup writes it again"
+            found.Add(
+                new Lack(
+                    TreePath.From(RepositoryFiles.Index),
+                    "it lacks packs that snapshots need, so restic cannot restore these",
+                    "the next backup writes it again"
+                )
             );
+        return found;
 
         void SawTree(List<Node> nodes, int depth)
         {
@@ -164,4 +176,6 @@ internal sealed class RepositoryCheck(
                 return repository.Index.Find(id.Bytes, blob.IsTree).All(copy => unlisted.Contains(copy.Pack));
             });
     }
+
+    private sealed record Lack(TreePath File, string Problem, string Remedy, string? Run = null);
 }

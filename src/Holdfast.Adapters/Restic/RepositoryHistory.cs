@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
@@ -197,7 +198,8 @@ internal sealed class RepositoryHistory(
         CancellationToken cancellation
     )
     {
-        var isCheap = !files.IsRemote || (store.Kind is "s3" or "rest" && Repository.Index.ListPacks().Count < PacksInPage);
+        var isCheap =
+            !files.IsRemote || (store.Kind is "s3" or "rest" && Repository.Index.ListPacks().Count < PacksInPage);
         var isDue = lists || isCheap || !Repository.IsRecent(Notes.Listed);
         var hasData = pair.Entries > 0 || Repository.Index.ListFiles().Count > 0;
         // A read marks only the blob that it wanted, although all of its pack may be gone.
@@ -353,6 +355,10 @@ internal sealed class RepositoryHistory(
     public async ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation)
     {
         using var turn = await TakeTurnAsync(isFresh: true, cancellation);
+        if (!await Repository.MayDeleteAsync(cancellation))
+            throw Refused(
+                "its key cannot delete, so nothing was purged. Use a key that can, or 'restic rewrite --forget' and 'restic prune' on the server"
+            );
         await using var maintenance = await MaintainAsync(cancellation)
             ?? throw Refused(
                 "another program is using the repository; nothing was deleted. Repeat the purge when it has ended"
@@ -408,21 +414,38 @@ internal sealed class RepositoryHistory(
         if (!Exists || isFull == LackedRoom(job))
             return;
         Repository.Note(Notes.FullOf(job), isFull ? 1 : 0);
-        if (!isFull)
+        if (isFull)
+            NoteOverflow();
+        else
+            new QuotaEstimate(Repository).Forget();
+    }
+
+    public void NoteRefusal(string job)
+    {
+        if (!Exists)
             return;
-        // The beginning of the file that did not fit takes the room of others.
-        Repository.Note(Notes.HasOverflowed, 1);
-        Repository.Note(Notes.HasGarbage, 1);
+        Repository.Note(Notes.FullOf(job), 1);
+        NoteOverflow();
+        new QuotaEstimate(Repository).Learn(Open.Writer.RefusedBytes);
+    }
+
+    public void ForgetQuota(TimeSpan olderThan)
+    {
+        if (Exists && new QuotaEstimate(Repository) is var quota && quota.Age > olderThan)
+            quota.Forget();
     }
 
     public async ValueTask<long?> FindRoomAsync(CancellationToken cancellation) =>
-        disk is null ? null : IObjectStore.RoomForBulk(await disk.CapacityAsync(cancellation));
+        (disk is null ? null : IObjectStore.RoomForBulk(await disk.CapacityAsync(cancellation)))
+        ?? (Exists ? new QuotaEstimate(Repository).Room : null);
 
     public async ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation)
     {
         if (!Exists || HasLostSnapshots || (!isFull && Repository.IsRecent(Notes.Pruned)))
             return;
-        await using var maintenance = Pruner.IsDue(Repository) ? await MaintainAsync(cancellation) : null;
+        // What is repacked would take room a second time.
+        var mayPrune = Pruner.IsDue(Repository) && await Repository.MayDeleteAsync(cancellation);
+        await using var maintenance = mayPrune ? await MaintainAsync(cancellation) : null;
         if (maintenance is null)
             return;
         await Repository.ListPacksAsync(cancellation);
@@ -477,6 +500,13 @@ internal sealed class RepositoryHistory(
         await Repository.CheckUnlistedAsync(cancellation);
         // A caller that held the shared lock now owns the exclusive one, and releases it.
         return new Held(wasLocked ? null : this);
+    }
+
+    // The beginning of the file that did not fit takes the room of others.
+    private void NoteOverflow()
+    {
+        Repository.Note(Notes.HasOverflowed, 1);
+        Repository.Note(Notes.HasGarbage, 1);
     }
 
     private async ValueTask UnlockAsync()
@@ -536,12 +566,15 @@ internal sealed class RepositoryHistory(
     {
         if (HasLostSnapshots)
             yield return new Finding(
-                "lost-snapshots",
+                Finding.LostSnapshots,
                 Severity.Warning,
                 TreePath.Root,
                 "snapshots of this machine were deleted or rewritten by something else; no data is pruned for 30 days after that",
                 "'restic recover' finds their files; if it was intended, 'restic prune' frees their space"
-            );
+            )
+            {
+                Subject = DateTimeOffset.FromUnixTimeSeconds(Repository.Note(Notes.LostSnapshots)).ToString("u", CultureInfo.InvariantCulture),
+            };
         if (Repository.Note(Notes.PruningBlocked) != 0)
             yield return new Finding(
                 "not-pruned",
@@ -556,7 +589,7 @@ internal sealed class RepositoryHistory(
                 Severity.Info,
                 TreePath.Root,
                 "expired snapshots stay, because the key of the store cannot delete",
-                "run 'restic forget' and 'restic prune' with a key that can"
+                "with a key that can, run 'restic repair packs ID' for each pack that 'holdfast verify' reports as damaged, and only then 'restic forget' and 'restic prune'"
             );
     }
 

@@ -51,7 +51,16 @@ internal sealed class RepositoryLock : IAsyncDisposable
         // An exclusive lock that has to be taken back could make a backup fail meanwhile.
         if (isExclusive && await own.FindOtherAsync(cancellation) is { } first)
             return (null, first);
-        await own.WriteAsync(cancellation);
+        try
+        {
+            await own.WriteAsync(cancellation);
+        }
+        // Nothing may be deleted without a lock, so no run can make room.
+        catch (StoreException e) when (e.Fault == StoreFault.Full)
+        {
+            var cause = $"there is no room even for a lock ({e.Cause}): free some space there, or raise the quota";
+            throw new StoreException(e.Store, TreePath.Root, StoreFault.Refused, cause, e) { IsPermanent = true };
+        }
         ForeignLock? other = null;
         try
         {
@@ -176,7 +185,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
         }
     }
 
-    // A lock that cannot be deleted becomes stale.
+    // A lock that cannot be deleted is left to the next run of this machine, or becomes stale.
     private async Task<bool> TryDeleteAsync(ObjectId id)
     {
         try
@@ -184,8 +193,10 @@ internal sealed class RepositoryLock : IAsyncDisposable
             await _repository.Files.DeleteAsync(RepositoryFiles.Locks, [id], CancellationToken.None);
             return true;
         }
-        catch (StoreException)
+        catch (StoreException e)
         {
+            if (e.Fault != StoreFault.Denied)
+                _repository.Note(Notes.AbandonedOf(id), 1);
             return false;
         }
     }
@@ -198,7 +209,9 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var newest = others.Select(file => file.Stored.Modified).DefaultIfEmpty().Max();
         // Old locks that cannot be deleted are skipped.
         var isKept = others.Count > 20 && _repository.IsRecent(Notes.LeftLock);
-        foreach (var file in others.Where(file => !(isKept && file.Stored.Modified <= newest - (2 * Stale.TotalSeconds))))
+        foreach (
+            var file in others.Where(file => !(isKept && file.Stored.Modified <= newest - (2 * Stale.TotalSeconds)))
+        )
         {
             Holder holder;
             try
@@ -210,7 +223,8 @@ internal sealed class RepositoryLock : IAsyncDisposable
             {
                 return await FindOtherAsync(cancellation);
             }
-            var isDead = holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process);
+            var isDead = _repository.Note(Notes.AbandonedOf(file.Id)) != 0
+                || (holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process));
             var isOld = Now - holder.Time > Stale;
             // Only the lock of this run tells the time of the store, and the search after it decides.
             if (isOld && now is null && _written == default)
@@ -234,7 +248,8 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var age = TimeSpan.FromSeconds(nowInStore - file.Stored.Modified ?? 0);
         if (age > Stale)
             return DateTimeOffset.MinValue;
-        return DateTimeOffset.FromUnixTimeSeconds(_repository.NoteSeen(file.Id, (long)Math.Max(age.TotalSeconds, 0))) + Stale;
+        return DateTimeOffset.FromUnixTimeSeconds(_repository.NoteSeen(file.Id, (long)Math.Max(age.TotalSeconds, 0)))
+            + Stale;
     }
 
     private async Task<Holder> ReadAsync(RepositoryFile file, CancellationToken cancellation)

@@ -49,6 +49,6 @@ internal sealed class RepositoryReserve(Repository repository)
     public ValueTask DeleteAsync(CancellationToken cancellation)
     {
         repository.Note(Notes.Reserve, 0);
-        return repository.Files.Objects.DeleteObjectAsync(Path, cancellation);
+        return repository.Files.Objects is { TakesAnyName: true } objects ? objects.DeleteObjectAsync(Path, cancellation) : default;
     }
 }

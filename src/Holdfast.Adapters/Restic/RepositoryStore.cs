@@ -30,6 +30,7 @@ internal sealed class RepositoryStore
         CaseSensitive = true,
     };
     private readonly IStore _inner;
+    private readonly Server? _server;
     private readonly RepositoryOpener _opener;
     private readonly RepositoryOptions _options;
     private readonly RepositoryHistory _history;
@@ -54,6 +55,9 @@ internal sealed class RepositoryStore
             settings.Writable,
             time
         );
+        _server = inner.GetCapability<IRemoteStore>() is { } remote
+            ? new(remote.Parallel, remote.ListsEveryName)
+            : null;
         _id = id ?? ObjectId.From(RandomNumberGenerator.GetBytes(ObjectId.Size));
         _open = (key, config) =>
             new Repository(files, key, config, _options.OpenIndex!(config.Id), time)
@@ -126,9 +130,10 @@ internal sealed class RepositoryStore
     // A run neither waits for the server nor knows beforehand how much room its files take.
     public T? GetCapability<T>()
         where T : class =>
-        typeof(T) == typeof(IRemoteStore) || typeof(T) == typeof(ICapacityStore)
-            ? (_isWritable ? null : _inner.GetCapability<T>())
-            : this as T ?? _history as T;
+        typeof(T) != typeof(IRemoteStore) && typeof(T) != typeof(ICapacityStore) ? this as T ?? _history as T
+        : _isWritable ? null
+        : typeof(T) == typeof(IRemoteStore) ? _server as T
+        : _inner.GetCapability<T>();
 
     public async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
@@ -299,6 +304,11 @@ internal sealed class RepositoryStore
             await foreach (var row in state.Baselines.ReadAsync(pair, scope, cancellation))
                 yield return row;
         }
+    }
+
+    private sealed record Server(int Parallel, bool ListsEveryName) : IRemoteStore
+    {
+        public bool ReadsAhead => true;
     }
 
     private sealed record Staged(WriteRequest Request, Written Written) : IStagedWrite

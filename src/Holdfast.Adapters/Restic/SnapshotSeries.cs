@@ -43,6 +43,12 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
                 series.Replaced.AddRange(revisions.SkipLast(1));
                 // Two machines have continued the series at the same time, or a rewritten snapshot is beside its original.
                 foreign.AddRange(same.Except(revisions).Select(one => one with { Own = null }));
+                // Who can only add files to the repository must not be able to hide any.
+                foreign.AddRange(
+                    from one in revisions
+                    where one.Tree != revisions[^1].Tree && !one.Own!.LacksFiles
+                    select one with { Own = null }
+                );
             }
             found.Add(series);
         }

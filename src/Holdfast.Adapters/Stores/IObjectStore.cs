@@ -53,6 +53,20 @@ internal interface IObjectStore
     /// <summary>Deletes a file. It is no error if it does not exist.</summary>
     ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation);
 
+    /// <summary>Whether snapshots may be deleted. It deletes one that cannot exist.</summary>
+    async Task<bool> MayDeleteAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await DeleteObjectAsync(TreePath.From($"snapshots/{ObjectId.Of([])}"), cancellation);
+            return true;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            return false;
+        }
+    }
+
     /// <summary>See <see cref="IRepository.ExamineAsync"/>.</summary>
     /// <param name="test">How the names of deleted test files begin. Their old versions may be deleted.</param>
     /// <param name="cancellation">Cancels the call.</param>

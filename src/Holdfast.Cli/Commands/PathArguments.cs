@@ -27,6 +27,8 @@ internal sealed class PathArguments
     {
         var (path, bytes) = (parse.GetValue(_path), parse.GetValue(_bytes));
         if (path is not null && bytes is not null) throw new CommandException(ExitCode.Usage, "pass either a path or --path-b64, not both");
+        if (path is ['-', '-', >= 'a' and <= 'z', ..] && !Path.Exists(path) && parse.Tokens.All(token => token.Value != "--"))
+            throw new CommandException(ExitCode.Usage, $"unknown option '{path.Split('=')[0]}'; write a path that begins like one with ./ before it");
         var isGiven = path is not null || bytes is not null;
         return isGiven || parse.GetValue(_store) is null ? isGiven : throw new CommandException(ExitCode.Usage, "--store requires a path");
     }

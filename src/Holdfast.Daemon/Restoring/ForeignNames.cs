@@ -176,7 +176,9 @@ internal static class ForeignNames
 
     /// <summary>That name, or else those of the directories in the path that the series has by way of links.</summary>
     public static IEnumerable<TreePath> PartsIn(RecordedCopy series, TreePath path) =>
-        AsSavedIn(series, path) is { } whole ? [whole] : series.Tops.Where(top => Resolve(top).IsBelow(Resolve(path))).Prepend(path);
+        AsSavedIn(series, path) is { } whole
+            ? [whole]
+            : series.Tops.Where(top => Resolve(top).IsBelow(Resolve(path))).Prepend(path);
 
     private static TreePath Resolve(TreePath path) =>
         path.Utf8 is { } name ? TreePath.FromAbsolute(new SystemPathResolver().Resolve($"/{name}").Path) : path;

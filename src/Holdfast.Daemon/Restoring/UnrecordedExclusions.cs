@@ -25,7 +25,10 @@ internal static class UnrecordedExclusions
             // A deletion would have changed the time of its directory.
             if (now is null && !before.Path.IsRoot && unchanged.Contains(before.Path.Parent))
                 found.Add(before.Path);
-            else if (now is { IsDirectory: true, Mtime: not 0 } && (now.Mtime, now.Ctime) == (before.Mtime, before.Ctime))
+            else if (
+                now is { IsDirectory: true, Mtime: not 0 }
+                && (now.Mtime, now.Ctime) == (before.Mtime, before.Ctime)
+            )
                 unchanged.Add(now.Path);
         }
         return found;
@@ -33,6 +36,11 @@ internal static class UnrecordedExclusions
         IAsyncEnumerable<Entry> Read((SavedTree Tree, TreePath Top) saved) =>
             saved
                 .Tree.ReadAsync(Scope.Of([new ScopeItem(saved.Top, true)]), cancellation)
-                .Select(one => one.Row.AsSeen(one.Row.Source) with { Path = one.Row.Path.Rebase(saved.Top, TreePath.Root) });
+                .Select(one =>
+                    one.Row.AsSeen(one.Row.Source) with
+                    {
+                        Path = one.Row.Path.Rebase(saved.Top, TreePath.Root),
+                    }
+                );
     }
 }

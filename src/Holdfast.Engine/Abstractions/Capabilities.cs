@@ -112,6 +112,9 @@ public interface IRemoteStore
 
     /// <summary>Whether listings contain every name. Some servers leave out files that they cannot examine, which then seem to be deleted.</summary>
     bool ListsEveryName => true;
+
+    /// <summary>Whether small files arrive many at a time, so that reading one rarely waits for the server.</summary>
+    bool ReadsAhead => false;
 }
 
 /// <summary>Directories that exist independently of files, with metadata of their own.</summary>

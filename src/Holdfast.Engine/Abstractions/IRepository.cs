@@ -189,4 +189,10 @@ public interface IRepository
 
     /// <summary>Records <see cref="LackedRoom"/>.</summary>
     void NoteRoom(string job, bool isFull);
+
+    /// <summary>Records that the store has refused a run for lack of room. If it reports none, that gives an estimate.</summary>
+    void NoteRefusal(string job);
+
+    /// <summary>Forgets that estimate unless it is recent: the quota may have been raised.</summary>
+    void ForgetQuota(TimeSpan olderThan);
 }

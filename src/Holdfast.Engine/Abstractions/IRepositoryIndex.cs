@@ -79,6 +79,9 @@ public interface IRepositoryIndex : IDisposable
     /// <summary>Stores a value.</summary>
     void Put(CachedKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
+    /// <summary>Stores many values, which takes less time than one by one.</summary>
+    void Put(CachedKind kind, IEnumerable<KeyValuePair<byte[], byte[]>> values);
+
     /// <summary>Deletes the values of a kind whose keys are no longer wanted.</summary>
     void Clear(CachedKind kind, Func<byte[], bool> isWanted);
 

@@ -22,7 +22,7 @@ public sealed class Transfer(TransferJob job)
     private readonly FullStore _full = new();
     private readonly PendingDirectories _pending = new();
     // Others would wait for a file that comes over a network.
-    private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.GetCapability<IRemoteStore>() is null
+    private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.GetCapability<IRemoteStore>() is null or { ReadsAhead: true }
         ? job.Destination.GetCapability<IDirectoryStagingStore>() : null;
     private readonly long _sizeGathered = job.Source?.GetCapability<IRemoteStore>() is null ? job.Destination.GetCapability<IStagingStore>()?.SizeGathered ?? -1 : -1;
     private readonly TransferWindow? _window = job.IsRemote ? CreateWindow(job) : null;

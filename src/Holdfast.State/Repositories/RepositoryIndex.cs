@@ -262,17 +262,16 @@ public sealed class RepositoryIndex : IRepositoryIndex
     public void Put(CachedKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var (name, bytes) = (key.ToArray(), value.ToArray());
-        Read(() =>
-            _connection
-                .Prepare(
-                    "INSERT INTO cached VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET value = ?3 WHERE value <> ?3"
-                )
-                .Bind(1, (long)kind)
-                .Bind(2, name)
-                .Bind(3, bytes)
-                .Run()
-        );
+        Read(() => Insert(kind, name, bytes));
     }
+
+    /// <inheritdoc/>
+    public void Put(CachedKind kind, IEnumerable<KeyValuePair<byte[], byte[]>> values) =>
+        Change(() =>
+        {
+            foreach (var (key, value) in values)
+                Insert(kind, key, value);
+        });
 
     /// <inheritdoc/>
     public void Clear(CachedKind kind, Func<byte[], bool> isWanted) =>
@@ -382,6 +381,14 @@ public sealed class RepositoryIndex : IRepositoryIndex
         var id = blob.Id;
         return statement.Bind(1, id.Bytes).Bind(2, blob.IsTree ? 1 : 0);
     }
+
+    private long Insert(CachedKind kind, byte[] key, byte[] value) =>
+        _connection
+            .Prepare("INSERT INTO cached VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET value = ?3 WHERE value <> ?3")
+            .Bind(1, (long)kind)
+            .Bind(2, key)
+            .Bind(3, value)
+            .Run();
 
     private long NumberOf(ObjectId pack) =>
         _connection.Prepare("SELECT number FROM packs WHERE id = ?1").Bind(1, pack.Bytes).First();

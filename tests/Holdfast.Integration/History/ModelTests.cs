@@ -198,7 +198,18 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
 
         var (code, output) = Shell.Try(
             $"AWS_ACCESS_KEY_ID={OtherServer.AccessKey} AWS_SECRET_ACCESS_KEY={OtherServer.SecretKey} env \"$@\"",
-            [.. variables, "python3", "-B", script, CliFixture.Executable, "--seed", seed, "--seconds", seconds, .. arguments]
+            [
+                .. variables,
+                "python3",
+                "-B",
+                script,
+                CliFixture.Executable,
+                "--seed",
+                seed,
+                "--seconds",
+                seconds,
+                .. arguments,
+            ]
         );
 
         Assert.True(code == 0, output);

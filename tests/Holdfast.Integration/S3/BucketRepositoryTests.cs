@@ -57,6 +57,59 @@ public sealed class BucketRepositoryTests : IDisposable
         Assert.Equal(before, _bucket.Contents.Keys.Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData]
+    [InlineData("--make-room")]
+    public async Task A_file_beyond_the_quota_keeps_no_others_out_and_costs_no_snapshot(params string[] options)
+    {
+        await using var server = await StartAsync();
+        for (var run = 0; run < 3; run++)
+        {
+            WriteNoise("report", 200_000);
+            (await _lab.RunAsync("run")).Ended(0);
+        }
+        var snapshots = Keys("snapshots/");
+        _bucket.Quota = 4_000_000;
+        WriteNoise("image", 6_000_000);
+        WriteNoise("invoice", 300_000);
+
+        var full = (await _lab.RunAsync(["run", "job", .. options])).Ended(1);
+
+        Assert.Contains("image: does not fit", full.Output, StringComparison.Ordinal);
+        Assert.Empty(snapshots.Except(Keys("snapshots/")));
+        await AssertSavedAsync("invoice");
+        _bucket.Quota = 20_000_000;
+        (await _lab.RunAsync("run")).Ended(0);
+        await AssertSavedAsync("image");
+    }
+
+    [Fact]
+    public async Task A_quota_without_room_for_a_lock_is_not_answered_with_deleting_versions()
+    {
+        await using var server = await StartAsync();
+        _lab.Write("report", "saved");
+        (await _lab.RunAsync("run")).Ended(0);
+        _bucket.Quota = 1;
+
+        var run = await _lab.RunAsync("run");
+
+        Assert.NotEqual(0, run.Code);
+        Assert.Contains("no room even for a lock", run.Output + run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("--make-room", run.Output + run.Error, StringComparison.Ordinal);
+    }
+
+    private List<string> Keys(string folder) =>
+        [.. _bucket.Contents.Keys.Where(key => key.StartsWith(folder, StringComparison.Ordinal))];
+
+    private void WriteNoise(string name, int size) =>
+        File.WriteAllBytes(_lab.Source(name), System.Security.Cryptography.RandomNumberGenerator.GetBytes(size));
+
+    private async Task AssertSavedAsync(string name)
+    {
+        (await _lab.RunAsync("restore", $"far:{name}", "--to", "./back")).Ended(0);
+        Assert.Equal(File.ReadAllBytes(_lab.Source(name)), File.ReadAllBytes($"{_lab.Directory}/back/{name}"));
+    }
+
     private async Task<HandlerServer> StartAsync()
     {
         var server = await HandlerServer.StartAsync(_bucket);

@@ -38,7 +38,8 @@ public sealed class OtherServer : IAsyncDisposable
 
     private string RcloneConfig => Path.Combine(_directory.Path, "rclone.conf");
 
-    private string Endpoint => string.Create(CultureInfo.InvariantCulture, $"{(Kind == "rest" ? "https" : "http")}://127.0.0.1:{_port}");
+    private string Endpoint =>
+        string.Create(CultureInfo.InvariantCulture, $"{(Kind == "rest" ? "https" : "http")}://127.0.0.1:{_port}");
 
     private string Kind =>
         _name switch
@@ -90,14 +91,16 @@ public sealed class OtherServer : IAsyncDisposable
         {
             "s3" => $"kind: s3, endpoint: \"{Endpoint}\", bucket: {Bucket}, prefix: {place}, part-size: 5M, "
                 + $"access-key: {AccessKey}, secret-key: \"{SecretKey}\"",
-            "rest" => $"kind: rest, endpoint: \"{Endpoint}{place}\", user: tests, http-password: {Password}, ca-file: {Certificate}",
+            "rest" =>
+                $"kind: rest, endpoint: \"{Endpoint}{place}\", user: tests, http-password: {Password}, ca-file: {Certificate}",
             "sftp" => $"kind: sftp, host: server, path: {place}, ssh-config: {SshConfig}",
             _ =>
                 $"kind: rclone, remote: \"server:{place}\", rclone-config: {RcloneConfig}, rclone-program: {_program}, flush-wait: 0s",
         };
 
     /// <summary>What restic calls a place in the bucket, or on a REST server.</summary>
-    public string RepositoryOf(string place) => Kind == "rest" ? $"rest:{Endpoint}{place}/" : $"s3:{Endpoint}/{Bucket}/{place}";
+    public string RepositoryOf(string place) =>
+        Kind == "rest" ? $"rest:{Endpoint}{place}/" : $"s3:{Endpoint}/{Bucket}/{place}";
 
     /// <summary>Opens a store for writing.</summary>
     public ValueTask<IStore> OpenAsync(string place)

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.RegularExpressions;
 using Holdfast.Integration.Cli;
 using Holdfast.TestKit;
 
@@ -52,7 +53,11 @@ public sealed class RestServerTests : IAsyncDisposable
     public async Task Its_test_tells_whether_backups_can_be_deleted_and_leaves_nothing(string server, string told)
     {
         await StartAsync(server);
-        Assert.Contains("no repository yet", (await _lab.RunAsync("stores", "test", "far")).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "no repository yet",
+            (await _lab.RunAsync("stores", "test", "far")).Output,
+            StringComparison.Ordinal
+        );
         Assert.Empty(Directory.GetFileSystemEntries(_server.Files));
         _lab.Write("report", "saved");
         (await _lab.RunAsync("run")).Ended(0);
@@ -83,6 +88,22 @@ public sealed class RestServerTests : IAsyncDisposable
         );
     }
 
+    [Fact]
+    public async Task A_purge_on_a_server_that_only_appends_is_refused_before_it_writes()
+    {
+        await StartAsync("rclone-appending");
+        _lab.Write("accounts", "books");
+        _lab.Write("report", "stays");
+        (await _lab.RunAsync("run")).Ended(0);
+        var before = Snapshots;
+        var plan = await _lab.RunAsync("purge", "lab:accounts");
+
+        var purge = await _lab.RunAsync("approve", Regex.Match(plan.Output + plan.Error, @"approve ([-\w]+)").Groups[1].Value);
+
+        Assert.Contains("nothing was purged", purge.Output + purge.Error, StringComparison.Ordinal);
+        Assert.Equal(before, Snapshots);
+    }
+
     [Theory]
     [InlineData("http-password: a password", "http-password: another", "rejected the login")]
     [InlineData("ca-file:", "} #", "no secure connection")]
@@ -91,7 +112,10 @@ public sealed class RestServerTests : IAsyncDisposable
     public async Task A_wrong_setting_is_named_without_a_secret(string right, string wrong, string told)
     {
         await StartAsync("rclone-rest");
-        File.WriteAllText(_lab.ConfigFile, File.ReadAllText(_lab.ConfigFile).Replace(right, wrong, StringComparison.Ordinal));
+        File.WriteAllText(
+            _lab.ConfigFile,
+            File.ReadAllText(_lab.ConfigFile).Replace(right, wrong, StringComparison.Ordinal)
+        );
 
         var run = await _lab.RunAsync("run");
 

@@ -25,14 +25,18 @@ internal static class RestErrors
     public static Failure Classify(Exception error) =>
         error switch
         {
-            RestRefusedException { Status: HttpStatusCode.TooManyRequests } e => new(FailureKind.Throttled, e.RetryAfter),
+            RestRefusedException { Status: HttpStatusCode.TooManyRequests } e => new(
+                FailureKind.Throttled,
+                e.RetryAfter
+            ),
             // 400 is the answer to an upload that was damaged on its way.
             RestRefusedException e => (int)e.Status is 400 or 408 or (>= 500 and not 501 and not 507)
                 ? new(FailureKind.Passing, e.RetryAfter)
                 : Failure.Permanent,
             StoreException => Failure.Permanent,
             _ when ConnectionErrors.Explain(error) is not null => Failure.Permanent,
-            JsonException or TimeoutException or HttpRequestException or SocketException or IOException => Failure.Passing,
+            JsonException or TimeoutException or HttpRequestException or SocketException or IOException =>
+                Failure.Passing,
             _ => Failure.Permanent,
         };
 
@@ -54,7 +58,9 @@ internal static class RestErrors
                 "the server refuses an upload as too large: it is over its quota, or a proxy must accept bodies of 64 MiB"
             ),
             507 => new(store, path, StoreFault.Full, "the server's disk is full, or its quota is reached", error),
-            >= 300 and < 400 => Unusable("the server redirects to another address, which is not followed: check endpoint"),
+            >= 300 and < 400 => Unusable(
+                "the server redirects to another address, which is not followed: check endpoint"
+            ),
             _ => Unusable($"{error.Message}: check that endpoint is the URL of a repository"),
         };
 

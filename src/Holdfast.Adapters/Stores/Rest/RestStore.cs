@@ -50,7 +50,10 @@ internal sealed class RestStore(string name, RestStoreOptions options, RestClien
 
     public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw NoFiles(expected.Path);
 
-    public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(TreePath folder, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
+        TreePath folder,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -113,25 +116,10 @@ internal sealed class RestStore(string name, RestStoreOptions options, RestClien
 
     public async Task<IReadOnlyList<Finding>> ExamineAsync(TreePath test, CancellationToken cancellation)
     {
-        try
-        {
-            // No snapshot is empty.
-            await DeleteObjectAsync(TreePath.From($"snapshots/{ObjectId.Of([])}"), cancellation);
-            return [Protection("this login can delete all backups for good", "a server with --append-only prevents that")];
-        }
-        catch (StoreException e) when (e.Fault == StoreFault.Denied)
-        {
-            return
-            [
-                Protection(
-                    "the server is append-only, so this machine can delete nothing",
-                    "to apply retention, run 'restic forget' and 'restic prune' on the server"
-                ),
-            ];
-        }
-
-        static Finding Protection(string message, string advice) =>
-            new("protection", Severity.Info, TreePath.Root, message, advice);
+        var (message, advice) = await ((IObjectStore)this).MayDeleteAsync(cancellation)
+            ? ("this login can delete all backups for good", "a server with --append-only prevents that")
+            : ("the server is append-only, so this machine can delete nothing", "expired snapshots must be removed on the server; see docs/stores/restic.md");
+        return [new Finding("protection", Severity.Info, TreePath.Root, message, advice)];
     }
 
     public ValueTask DisposeAsync()

@@ -67,7 +67,7 @@ internal sealed class RunFailureHandler(
             // may have started before the disk was mounted.
             MayPass =
                 cause is StoreException { IsPermanent: false } error
-                && StorePresence.IsAbsence(error)
+                && (StorePresence.IsAbsence(error) || error.PassesAt is not null)
                 && !((error.IsMissing || error.InnerException is SecretException) && run.Trigger == RunTrigger.Command),
         };
         failed = failed.WithNote(run.Reclaimed);

@@ -17,6 +17,10 @@ internal sealed record SyncStores(IStore? Source, IStore Destination, StoresBefo
 /// <param name="adjust">Changes the request for the engine; optional.</param>
 internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJobKind
 {
+    // Less than between two nightly runs.
+    private static readonly TimeSpan QuotaLife = TimeSpan.FromHours(20);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
+
     private const int RunsRead = 50;
 
     /// <inheritdoc/>
@@ -78,6 +82,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
     {
         var (job, order, state, record) = (run.Job, run.Order, run.Services.State, run.Record);
         Scope? seen = null;
+        // A command relies only on what its own attempts have found.
+        if (!order.IsPlanOnly && !job.IsReadOnly)
+            stores.Destination.GetCapability<IRepository>()?.ForgetQuota(
+                order is { Trigger: RunTrigger.Command, Began: { } began } ? run.Services.Options.Clock.GetElapsedTime(began) + TimeSpan.FromSeconds(1) : QuotaLife);
         return await BuildAsync(run, stores, order.Scope, selects, cancellation) with
         {
             Progress = run.Progress,
@@ -155,11 +163,14 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         // same.
         catch (StoreException e) when (e.Fault == StoreFault.Full && !request.PlanOnly)
         {
-            store.GetCapability<IRepository>()?.NoteRoom(job.Name, isFull: true);
+            store.GetCapability<IRepository>()?.NoteRefusal(job.Name);
             await services.Trash.AfterAsync(job, request.Run, store, cancellation);
             await retention.AfterAsync(job, store, 0, cancellation);
             await snapshots.AfterAsync(job, store, isFull: true, cancellation);
-            throw;
+            if (!store.Facts.IsRepository)
+                throw;
+            // The next attempt measures its files, and saves those that fit.
+            throw new StoreException(e.Store, e.Path, e.Fault, e.Cause, e) { Advice = e.Advice, PassesAt = time.GetUtcNow() + RetryPause };
         }
         // A failed run did not pass the checks of its stores: their trash is left alone.
         if (ended.State is RunState.Failed or RunState.Cancelled)

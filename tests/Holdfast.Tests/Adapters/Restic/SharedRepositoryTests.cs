@@ -572,6 +572,14 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task An_option_of_restic_is_not_taken_for_a_path() =>
+        Assert.Contains(
+            "unknown option '--insecure-tls'",
+            (await Stage.TryAsync("snapshots", "--insecure-tls")).Told,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public async Task A_password_that_is_no_text_makes_no_repository()
     {
         File.WriteAllBytes(Stage.Place("password"), [(byte)'k', 0x81, 0x92]);
@@ -593,6 +601,53 @@ public sealed class SharedRepositoryTests : IDisposable
         await _repository.ResticAsync("forget", kept.GetProperty("id").GetString()!);
 
         Assert.Contains("lost-snapshots", await _repository.RunAsync("run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_later_loss_of_snapshots_is_reported_although_an_earlier_one_was_acknowledged()
+    {
+        _repository.Configure("keep: { days: 30 }");
+        foreach (var content in (string[])["a", "bb", "ccc"])
+        {
+            Stage.Write("data/file", content);
+            await Stage.DayAsync();
+        }
+        await ForgetOldestAsync();
+        var id = Regex.Match(await _repository.RunAsync("findings"), @"(\d+) +warning").Groups[1].Value;
+        await _repository.RunAsync("findings", "ack", id);
+        await Stage.DayAsync();
+        Assert.Contains("1 acknowledged", (await Stage.TryAsync("status")).Told, StringComparison.Ordinal);
+
+        await ForgetOldestAsync();
+
+        Assert.DoesNotContain("acknowledged", (await Stage.TryAsync("status")).Told, StringComparison.Ordinal);
+        Assert.Contains("by something else", await _repository.RunAsync("findings"), StringComparison.Ordinal);
+
+        async Task ForgetOldestAsync()
+        {
+            var oldest = (await _repository.ListByResticAsync())[0].GetProperty("id").GetString()!;
+            await _repository.ResticAsync("forget", oldest);
+            await Stage.DayAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_later_revision_of_a_snapshot_hides_no_file_while_the_earlier_one_exists()
+    {
+        Stage.Write("data/accounts", "books");
+        Stage.Write("data/report", "stays");
+        await _repository.RunAsync("run");
+        var original = _repository.Files("snapshots")[0];
+        var content = File.ReadAllBytes(original);
+        var packs = _repository.Files("data").Concat(_repository.Files("index")).ToDictionary(file => file, File.ReadAllBytes);
+        var plan = (await Stage.TryAsync("purge", "data:accounts")).Told;
+        await _repository.RunAsync("approve", Regex.Match(plan, @"approve ([-\w]+)").Groups[1].Value);
+        // As on a server that only appends.
+        foreach (var (file, bytes) in packs.Append(new(original, content)).Where(one => !File.Exists(one.Key)))
+            File.WriteAllBytes(file, bytes);
+        _repository.LoseState();
+
+        Assert.Equal(["accounts=books", "report=stays"], await _repository.RestoreAsync("--everything"));
     }
 
     [Fact]

@@ -23,7 +23,11 @@ public sealed class RestStoreTests
     [Fact]
     public async Task An_upload_whose_answer_was_lost_succeeds_although_its_repetition_is_refused()
     {
-        await using var store = Open(Status(HttpStatusCode.BadGateway), Status(HttpStatusCode.Forbidden), Body(Content));
+        await using var store = Open(
+            Status(HttpStatusCode.BadGateway),
+            Status(HttpStatusCode.Forbidden),
+            Body(Content)
+        );
 
         await store.WriteObjectAsync(Pack, Cancellation);
 

@@ -20,11 +20,13 @@ public sealed class CaBundleTests
     [InlineData("127.0.0.1", "other", "UntrustedRoot")]
     [InlineData("127.0.0.1", "missing", "AWS_CA_BUNDLE cannot be read")]
     [InlineData("127.0.0.2", "own", "NameMismatch")]
-    public async Task A_server_is_trusted_if_the_bundle_has_its_certificate(string name, string bundle, string? problem)
+    [InlineData("127.0.0.1", "own", null, true)]
+    [InlineData("127.0.0.1", "other", "PartialChain", true)]
+    public async Task A_server_is_trusted_if_the_bundle_has_its_certificate(string name, string bundle, string? problem, bool hasAuthority = false)
     {
         using var directory = new TempDirectory();
-        using var own = CertificateFor(name);
-        using var other = CertificateFor(name);
+        using var own = CertificateFor(name, hasAuthority);
+        using var other = CertificateFor(name, hasAuthority);
         await File.WriteAllTextAsync(Path.Combine(directory.Path, "own"), own.ExportCertificatePem(), Cancellation);
         await File.WriteAllTextAsync(Path.Combine(directory.Path, "other"), other.ExportCertificatePem(), Cancellation);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -47,14 +49,19 @@ public sealed class CaBundleTests
         await serving;
     }
 
-    private static X509Certificate2 CertificateFor(string address)
+    private static X509Certificate2 CertificateFor(string address, bool hasAuthority)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Parse(address));
         request.CertificateExtensions.Add(names.Build());
-        return request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
+        var (start, end) = (DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
+        if (!hasAuthority)
+            return request.CreateSelfSigned(start, end);
+        using var authority = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var signed = request.Create(new("CN=authority"), X509SignatureGenerator.CreateForECDsa(authority), start, end, [1]);
+        return signed.CopyWithPrivateKey(key);
     }
 
     private static async Task AnswerAsync(TcpListener listener, X509Certificate2 certificate)
