@@ -36,7 +36,9 @@ internal sealed class CertificateBundle(string setting, string file)
         // The file may have the server's own certificate instead of its authority.
         if (
             chain.ChainPolicy.CustomTrustStore.Any(one => one.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))
-            && chain.ChainStatus.All(one => one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot)
+            && chain.ChainStatus.All(one =>
+                one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
+            )
         )
             return true;
         var causes = string.Join(", ", chain.ChainStatus.Select(status => status.Status).Distinct());

@@ -11,7 +11,9 @@ internal sealed class QuotaEstimate(Repository repository)
 
     /// <summary>How long ago the store refused something; null if there is no estimate.</summary>
     public TimeSpan? Age =>
-        repository.NotedList(Notes.Quota) is [_, var time] ? TimeSpan.FromSeconds(Math.Abs(repository.Now - time)) : null;
+        repository.NotedList(Notes.Quota) is [_, var time]
+            ? TimeSpan.FromSeconds(Math.Abs(repository.Now - time))
+            : null;
 
     private long Used => repository.Index.ListEnds().Values.Sum();
 

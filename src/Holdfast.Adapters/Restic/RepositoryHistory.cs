@@ -573,7 +573,9 @@ internal sealed class RepositoryHistory(
                 "'restic recover' finds their files; if it was intended, 'restic prune' frees their space"
             )
             {
-                Subject = DateTimeOffset.FromUnixTimeSeconds(Repository.Note(Notes.LostSnapshots)).ToString("u", CultureInfo.InvariantCulture),
+                Subject = DateTimeOffset
+                    .FromUnixTimeSeconds(Repository.Note(Notes.LostSnapshots))
+                    .ToString("u", CultureInfo.InvariantCulture),
             };
         if (Repository.Note(Notes.PruningBlocked) != 0)
             yield return new Finding(

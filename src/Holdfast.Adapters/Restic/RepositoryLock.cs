@@ -223,7 +223,8 @@ internal sealed class RepositoryLock : IAsyncDisposable
             {
                 return await FindOtherAsync(cancellation);
             }
-            var isDead = _repository.Note(Notes.AbandonedOf(file.Id)) != 0
+            var isDead =
+                _repository.Note(Notes.AbandonedOf(file.Id)) != 0
                 || (holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process));
             var isOld = Now - holder.Time > Stale;
             // Only the lock of this run tells the time of the store, and the search after it decides.

@@ -49,6 +49,8 @@ internal sealed class RepositoryReserve(Repository repository)
     public ValueTask DeleteAsync(CancellationToken cancellation)
     {
         repository.Note(Notes.Reserve, 0);
-        return repository.Files.Objects is { TakesAnyName: true } objects ? objects.DeleteObjectAsync(Path, cancellation) : default;
+        return repository.Files.Objects is { TakesAnyName: true } objects
+            ? objects.DeleteObjectAsync(Path, cancellation)
+            : default;
     }
 }

@@ -47,7 +47,10 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
                 foreign.AddRange(
                     from one in revisions
                     where one.Tree != revisions[^1].Tree && !one.Own!.LacksFiles
-                    select one with { Own = null }
+                    select one with
+                    {
+                        Own = null,
+                    }
                 );
             }
             found.Add(series);

@@ -98,7 +98,10 @@ public sealed class RestServerTests : IAsyncDisposable
         var before = Snapshots;
         var plan = await _lab.RunAsync("purge", "lab:accounts");
 
-        var purge = await _lab.RunAsync("approve", Regex.Match(plan.Output + plan.Error, @"approve ([-\w]+)").Groups[1].Value);
+        var purge = await _lab.RunAsync(
+            "approve",
+            Regex.Match(plan.Output + plan.Error, @"approve (\d[-\w]+)").Groups[1].Value
+        );
 
         Assert.Contains("nothing was purged", purge.Output + purge.Error, StringComparison.Ordinal);
         Assert.Equal(before, Snapshots);

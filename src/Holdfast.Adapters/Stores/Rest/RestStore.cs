@@ -118,7 +118,10 @@ internal sealed class RestStore(string name, RestStoreOptions options, RestClien
     {
         var (message, advice) = await ((IObjectStore)this).MayDeleteAsync(cancellation)
             ? ("this login can delete all backups for good", "a server with --append-only prevents that")
-            : ("the server is append-only, so this machine can delete nothing", "expired snapshots must be removed on the server; see docs/stores/restic.md");
+            : (
+                "the server is append-only, so this machine can delete nothing",
+                "expired snapshots must be removed on the server; see docs/stores/restic.md"
+            );
         return [new Finding("protection", Severity.Info, TreePath.Root, message, advice)];
     }
 

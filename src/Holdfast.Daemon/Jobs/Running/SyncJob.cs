@@ -84,8 +84,13 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         Scope? seen = null;
         // A command relies only on what its own attempts have found.
         if (!order.IsPlanOnly && !job.IsReadOnly)
-            stores.Destination.GetCapability<IRepository>()?.ForgetQuota(
-                order is { Trigger: RunTrigger.Command, Began: { } began } ? run.Services.Options.Clock.GetElapsedTime(began) + TimeSpan.FromSeconds(1) : QuotaLife);
+            stores
+                .Destination.GetCapability<IRepository>()
+                ?.ForgetQuota(
+                    order is { Trigger: RunTrigger.Command, Began: { } began }
+                        ? run.Services.Options.Clock.GetElapsedTime(began) + TimeSpan.FromSeconds(1)
+                        : QuotaLife
+                );
         return await BuildAsync(run, stores, order.Scope, selects, cancellation) with
         {
             Progress = run.Progress,
@@ -170,7 +175,11 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             if (!store.Facts.IsRepository)
                 throw;
             // The next attempt measures its files, and saves those that fit.
-            throw new StoreException(e.Store, e.Path, e.Fault, e.Cause, e) { Advice = e.Advice, PassesAt = time.GetUtcNow() + RetryPause };
+            throw new StoreException(e.Store, e.Path, e.Fault, e.Cause, e)
+            {
+                Advice = e.Advice,
+                PassesAt = time.GetUtcNow() + RetryPause,
+            };
         }
         // A failed run did not pass the checks of its stores: their trash is left alone.
         if (ended.State is RunState.Failed or RunState.Cancelled)

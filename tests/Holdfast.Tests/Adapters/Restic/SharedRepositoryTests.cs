@@ -639,9 +639,12 @@ public sealed class SharedRepositoryTests : IDisposable
         await _repository.RunAsync("run");
         var original = _repository.Files("snapshots")[0];
         var content = File.ReadAllBytes(original);
-        var packs = _repository.Files("data").Concat(_repository.Files("index")).ToDictionary(file => file, File.ReadAllBytes);
+        var packs = _repository
+            .Files("data")
+            .Concat(_repository.Files("index"))
+            .ToDictionary(file => file, File.ReadAllBytes);
         var plan = (await Stage.TryAsync("purge", "data:accounts")).Told;
-        await _repository.RunAsync("approve", Regex.Match(plan, @"approve ([-\w]+)").Groups[1].Value);
+        await _repository.RunAsync("approve", Regex.Match(plan, @"approve (\d[-\w]+)").Groups[1].Value);
         // As on a server that only appends.
         foreach (var (file, bytes) in packs.Append(new(original, content)).Where(one => !File.Exists(one.Key)))
             File.WriteAllBytes(file, bytes);

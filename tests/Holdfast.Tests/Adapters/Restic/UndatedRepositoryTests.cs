@@ -129,6 +129,8 @@ public sealed class UndatedRepositoryTests : IAsyncDisposable
             inner.WriteObjectAsync(file, cancellation);
 
         public ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation) =>
-            IsDown ? throw new StoreException("nas", path, StoreFault.Transient, "down") : inner.DeleteObjectAsync(path, cancellation);
+            IsDown
+                ? throw new StoreException("nas", path, StoreFault.Transient, "down")
+                : inner.DeleteObjectAsync(path, cancellation);
     }
 }

@@ -22,7 +22,12 @@ public sealed class CaBundleTests
     [InlineData("127.0.0.2", "own", "NameMismatch")]
     [InlineData("127.0.0.1", "own", null, true)]
     [InlineData("127.0.0.1", "other", "PartialChain", true)]
-    public async Task A_server_is_trusted_if_the_bundle_has_its_certificate(string name, string bundle, string? problem, bool hasAuthority = false)
+    public async Task A_server_is_trusted_if_the_bundle_has_its_certificate(
+        string name,
+        string bundle,
+        string? problem,
+        bool hasAuthority = false
+    )
     {
         using var directory = new TempDirectory();
         using var own = CertificateFor(name, hasAuthority);
@@ -60,7 +65,13 @@ public sealed class CaBundleTests
         if (!hasAuthority)
             return request.CreateSelfSigned(start, end);
         using var authority = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var signed = request.Create(new("CN=authority"), X509SignatureGenerator.CreateForECDsa(authority), start, end, [1]);
+        using var signed = request.Create(
+            new("CN=authority"),
+            X509SignatureGenerator.CreateForECDsa(authority),
+            start,
+            end,
+            [1]
+        );
         return signed.CopyWithPrivateKey(key);
     }
 
