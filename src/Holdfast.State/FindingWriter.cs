@@ -46,7 +46,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
 
         bool IsLater(OpenFinding known, Finding finding)
         {
-            var isLater = finding.IsOfEvent && known.Subject is not null && known.Subject != finding.Subject;
+            var isLater = finding.IsOfEvent && known.Message != finding.Message;
             if (isLater) unseen.Add(known.Id);
             return isLater;
         }
@@ -56,7 +56,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
 
     private void ReadOpen()
     {
-        var row = connection.Prepare("SELECT id, code, path, store, more, severity, since, subject FROM findings WHERE job = ?1 AND (store IS NULL OR store = ?2) AND closed IS NULL").Bind(1, job).Bind(2, store);
+        var row = connection.Prepare("SELECT id, code, path, store, more, severity, since, message FROM findings WHERE job = ?1 AND (store IS NULL OR store = ?2) AND closed IS NULL").Bind(1, job).Bind(2, store);
         while (row.Step())
         {
             var code = row.Text(1);
@@ -65,7 +65,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
                 _more[code] = (row.Int64(0), row.Int64(4), (Severity)row.Int32(5));
                 continue;
             }
-            _open[(code, TreePath.Trusted(row.Bytes(2).ToArray()), row.TextOrNull(3))] = new OpenFinding(row.Int64(0), (Severity)row.Int32(5), Values.Moment(row.Text(6)), row.TextOrNull(7));
+            _open[(code, TreePath.Trusted(row.Bytes(2).ToArray()), row.TextOrNull(3))] = new OpenFinding(row.Int64(0), (Severity)row.Int32(5), Values.Moment(row.Text(6)), row.Text(7));
             _kept[code] = _kept.GetValueOrDefault(code) + 1;
         }
     }
@@ -105,7 +105,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         var kept = _kept.GetValueOrDefault(finding.Code);
         if (kept >= MaxPerCode) return false;
         var id = Insert(finding, 0);
-        _open[Key(finding)] = new OpenFinding(id, finding.Severity, Values.Moment(now), finding.Subject);
+        _open[Key(finding)] = new OpenFinding(id, finding.Severity, Values.Moment(now), finding.Message);
         if (!finding.IsOfConfiguration || !TakeMark(id, finding)) _opened.Add(finding);
         _kept[finding.Code] = kept + 1;
         return true;
@@ -159,5 +159,5 @@ internal sealed class FindingWriter(Connection connection, string job, string st
     private static string MoreText(long more) => string.Create(CultureInfo.InvariantCulture, $"{more} more of these, {more + MaxPerCode} in total; only {MaxPerCode} are listed");
 
     /// <summary>An open finding as it is stored.</summary>
-    private readonly record struct OpenFinding(long Id, Severity Severity, DateTimeOffset Since, string? Subject);
+    private readonly record struct OpenFinding(long Id, Severity Severity, DateTimeOffset Since, string Message);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
@@ -569,14 +568,9 @@ internal sealed class RepositoryHistory(
                 Finding.LostSnapshots,
                 Severity.Warning,
                 TreePath.Root,
-                "snapshots of this machine were deleted or rewritten by something else; no data is pruned for 30 days after that",
+                $"snapshots of this machine were deleted or rewritten by something else, as found at {DateTimeOffset.FromUnixTimeSeconds(Repository.Note(Notes.LostSnapshots)):u}; no data is pruned for 30 days after that",
                 "'restic recover' finds their files; if it was intended, 'restic prune' frees their space"
-            )
-            {
-                Subject = DateTimeOffset
-                    .FromUnixTimeSeconds(Repository.Note(Notes.LostSnapshots))
-                    .ToString("u", CultureInfo.InvariantCulture),
-            };
+            );
         if (Repository.Note(Notes.PruningBlocked) != 0)
             yield return new Finding(
                 "not-pruned",

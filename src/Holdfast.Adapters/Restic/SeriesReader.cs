@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using System.Security.Cryptography;
 using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
@@ -252,15 +251,6 @@ internal sealed class SeriesReader(
             .Jobs.Where(one => one.Name == job)
             .SelectMany(one => one.Filters.Rules)
             .Select(rule => rule.Text);
-        var taken = earlier.SelectMany(last => last.Excludes).IntersectBy(rules, pattern => $"- {pattern}");
-        if (taken.Where(MayBeginAbove).ToList() is [_, ..] shifted)
-            yield return new Finding(
-                "included-unlike-restic",
-                Severity.Warning,
-                TreePath.Root,
-                $"restic compares {string.Join(", ", shifted)} with the whole path, and this job only with the part inside its source, so it may save what restic left out",
-                "let such a pattern begin inside the source; 'holdfast purge' removes a path that the job has saved"
-            );
         if (
             earlier.SelectMany(last => last.Excludes).ExceptBy(rules, pattern => $"- {pattern}").ToList()
             is [_, ..] patterns
@@ -288,12 +278,6 @@ internal sealed class SeriesReader(
                 "if 'restic forget' still runs on a schedule, it removes the snapshots of this job too",
                 "remove it from the schedule, or add: --group-by host,paths,tags --keep-tag holdfast"
             );
-
-        bool MayBeginAbove(string pattern) =>
-            pattern.TrimEnd('/').Split('/').SkipWhile(name => name == "**").ToArray() is [var first, _, ..]
-            && own.Where(source => source != "/")
-                .SelectMany(source => source.Split('/'))
-                .Any(name => name == first || FileSystemName.MatchesSimpleExpression(first, name, ignoreCase: false));
 
         static bool IsIn(string path, IEnumerable<string> directories) =>
             directories.Any(directory => $"{path}/".StartsWith($"{directory.TrimEnd('/')}/", StringComparison.Ordinal));

@@ -135,6 +135,7 @@ public static class PlanGuard
         if ((CheckFirstRun(plan, rules) ?? CheckPredecessor(plan)) is { } lacking && !rules.AllowsEmptySource) refusals.Add(lacking);
         else if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
             refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
+        if (plan.Predecessor?.LeftOut is [_, ..] leftOut) refusals.Add(LeftOutByRestic(leftOut));
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
             refusals.Add(new Refusal(RunReasons.MaxDelete, Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
         else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal(RunReasons.MaxDelete, bytes, true) { Doubts = new Doubts { Removals = true } });
@@ -290,6 +291,16 @@ public static class PlanGuard
         var message = $"this is the first run of this machine, and {source} has {HumanFormat.Of(now, "file")} where {before}; nothing was changed. "
             + (host is null ? "If files are missing, restore them first" : $"If it replaces that machine, add 'snapshot-host: {host}' to the store, and restore the source");
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
+    // They may be secret or huge, and not every store lets them be purged.
+    private static Refusal LeftOutByRestic(IReadOnlyList<(TreePath Path, long Bytes)> entries)
+    {
+        var named = entries.Take((int)FewFiles).Select(one => $"{one.Path} ({HumanFormat.Bytes(one.Bytes)})");
+        var more = entries.Count > FewFiles ? $" and {HumanFormat.Count(entries.Count - FewFiles)} more" : "";
+        var message = $"this is the first run, and it would save what restic has left out: {string.Join(", ", named)}{more}. "
+            + "Nothing was changed. Exclude these in the job, or approve the run";
+        return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
     }
 
     private static Refusal LostMounts(IReadOnlyList<Entry> mounts)

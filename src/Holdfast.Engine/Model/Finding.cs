@@ -104,10 +104,10 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Whether it reports what the configuration leaves out. Acknowledged once, it stays so when it comes back unchanged, as a disk does at each start.</summary>
     public bool IsOfConfiguration => Code is MountSkipped or "max-size" or "min-size" or "max-age";
 
-    /// <summary>Code of the finding that something else has removed snapshots. Its subject is the time when that was found.</summary>
+    /// <summary>Code of the finding that something else has removed snapshots. Its message says when that was found.</summary>
     public const string LostSnapshots = "lost-snapshots";
 
-    /// <summary>Whether one with another subject is news, also to those who have acknowledged this one.</summary>
+    /// <summary>Whether one with another message is news, also to those who have acknowledged this one.</summary>
     public bool IsOfEvent => Code == LostSnapshots;
 
     /// <summary>Whether a check has read other content than is recorded.</summary>

@@ -10,4 +10,7 @@ public sealed record Predecessor(string? Host, long Files)
 
     /// <summary>The mount points of which restic has saved files, and the first run would save none.</summary>
     public IReadOnlyList<Entry> LostMounts { get; init; } = [];
+
+    /// <summary>What restic has left out and the first run would save, the largest first.</summary>
+    public IReadOnlyList<(TreePath Path, long Bytes)> LeftOut { get; init; } = [];
 }

@@ -87,6 +87,9 @@ public enum RunReasons
 
     /// <summary>A restored source lacks files that it may never have had, and whose copies would expire. Comes with <see cref="MaxDelete"/>.</summary>
     NotRestored = 1 << 25,
+
+    /// <summary>The first run to a repository would save files that restic has left out.</summary>
+    LeftOutByRestic = 1 << 26,
 }
 
 /// <summary>The names of reasons in messages and JSON. A name never changes.</summary>
@@ -121,6 +124,7 @@ public static class RunReasonNames
         "directory-names",
         "unfinished-restore",
         "not-restored",
+        "left-out-by-restic",
     ];
 
     /// <summary>The name of each reason.</summary>

@@ -1,9 +1,10 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Running;
 
-/// <summary>Finds what restic has saved of a source, and the first run of its job would not.</summary>
+/// <summary>Finds how the first run of a job would differ from what restic has saved of its source.</summary>
 internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
 {
     private const int MaxNamed = 10;
@@ -63,6 +64,83 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
             )
             .ToListAsync(cancellation);
     }
+
+    /// <summary>What existed when restic made its last snapshot, and is not in it. restic records only some exclusions.</summary>
+    /// <returns>The outermost such entries with the bytes that the job would save of each, the largest first.</returns>
+    public async Task<List<(TreePath Path, long Bytes)>> FindLeftOutAsync(CancellationToken cancellation)
+    {
+        var found = new Dictionary<TreePath, long>();
+        foreach (var tree in trees)
+        {
+            if (
+                await state.Snapshots.ListAsync(tree.Pair, long.MaxValue, 1, cancellation)
+                is not [{ IsDoubtful: false } last]
+            )
+                continue;
+            await foreach (var (top, bytes) in LeftOutAsync(tree, FileTimes.Of(last.Time), cancellation))
+                found[top] = bytes;
+        }
+        return [.. found.OrderByDescending(one => one.Value).Select(one => (one.Key, one.Value))];
+    }
+
+    // Each file gives its outermost such entry once more, with the sum so far.
+    private async IAsyncEnumerable<(TreePath Top, long Bytes)> LeftOutAsync(
+        EarlierTree tree,
+        long saved,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var listing = new ListRequest(Below(tree.InJob), request.Filters) { AsksForFailures = true };
+        var rows = state
+            .Baselines.ReadAsync(tree.Pair, Below(tree.InSeries), cancellation)
+            .Where(row => row.GoneAt == 0)
+            .Select(row => row.AsSeen(row.Source) with { Path = row.Path.Rebase(tree.InSeries, tree.InJob) });
+        // The directories above the current entry that restic has too, and whether they have the same entries as then.
+        var parents = new Stack<(TreePath Path, bool IsUnchanged)>();
+        var (top, bytes) = (default(TreePath?), 0L);
+        var pairs = SortedStreams.JoinAsync(
+            request.Source!.ListAsync(listing, cancellation),
+            rows,
+            CanonicalOrder.Compare,
+            cancellation
+        );
+        await foreach (var (now, before) in pairs)
+        {
+            if (now is null)
+                continue;
+            while (parents.TryPeek(out var above) && !now.Path.IsBelow(above.Path))
+                parents.Pop();
+            if (before is { IsDirectory: true } && before.Inode == now.Inode)
+                parents.Push((now.Path, (before.Mtime, before.Ctime) == (now.Mtime, now.Ctime)));
+            else if (
+                before is null
+                && parents.TryPeek(out var parent)
+                && parent.Path == now.Path.Parent
+                && (parent.IsUnchanged || now.Ctime is > 0 and var changed && changed < saved)
+                && !await IsInAnyAsync(now.Path, cancellation)
+            )
+                (top, bytes) = (now.Path, 0);
+            if (top is { } outer && now.Path.IsIn(outer) && now.Kind is EntryKind.File or EntryKind.Symlink)
+                yield return (outer, bytes += now.Size);
+        }
+    }
+
+    // restic may have saved it by itself.
+    private ValueTask<bool> IsInAnyAsync(TreePath path, CancellationToken cancellation) =>
+        trees
+            .ToAsyncEnumerable()
+            .Where(tree => path.Overlaps(tree.InJob))
+            .AnyAsync(
+                (tree, token) =>
+                    state
+                        .Baselines.ReadAsync(
+                            tree.Pair,
+                            Below(path.IsIn(tree.InJob) ? path.Rebase(tree.InJob, tree.InSeries) : tree.InSeries),
+                            token
+                        )
+                        .AnyAsync(row => row.GoneAt == 0, token),
+                cancellation
+            );
 
     private static Scope Below(TreePath path) => Scope.Of([new ScopeItem(path, true)]);
 

@@ -69,7 +69,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             && await repository.FindPredecessorAsync(state, request.Run.Job, cancellation) is var (found, trees))
         {
             var earlier = new PredecessorFiles(state, request, trees);
-            _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation) };
+            _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation), LeftOut = await earlier.FindLeftOutAsync(cancellation) };
             _ofPredecessor = found.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
         }
         // A new destination has no record of its own to show that the source had files.

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
@@ -486,20 +487,25 @@ public sealed class SeveralSeriesTests : IDisposable
 
     [Theory]
     [InlineData("data/*/private", true)]
-    [InlineData("**/d*/*/private", true)]
+    [InlineData("other", true)]
     [InlineData("ann/private", false)]
-    [InlineData("private", false)]
-    public async Task A_pattern_of_restic_is_named_if_it_begins_above_the_source(string pattern, bool isNamed)
+    [InlineData("private/*", false)]
+    public async Task The_first_run_asks_before_it_saves_what_restic_has_left_out(string pattern, bool asks)
     {
         _repository.Configure($"exclude: [\"{pattern}\"]");
         Stage.Write("data/ann/private/f", "secret");
-        Stage.Write("data/ann/g", "saved");
+        Stage.Write("data/bob/old/g", "saved");
+        Stage.Write("patterns", "private\n");
         await _repository.ResticAsync("init");
-        await SaveWithResticAsync("--exclude", pattern, Stage.Place("data"));
+        await SaveWithResticAsync("--exclude-file", Stage.Place("patterns"), Stage.Place("data"));
+        Stage.Write("data/bob/new", "written since");
+        Directory.Move(Stage.Place("data/bob/old"), Stage.Place("data/bob/renamed"));
 
-        var told = await _repository.RunAsync("run");
+        var (code, told) = await Stage.TryAsync("run");
 
-        Assert.Equal(isNamed, told.Contains("included-unlike-restic", StringComparison.Ordinal));
+        Assert.Equal(asks ? ExitCode.Refused : ExitCode.Done, code);
+        Assert.Equal(asks, told.Contains("restic has left out: ann/private (6 B). ", StringComparison.Ordinal));
+        Assert.Equal(asks ? 1 : 2, _repository.Files("snapshots").Length);
     }
 
     [Theory]
@@ -524,7 +530,8 @@ public sealed class SeveralSeriesTests : IDisposable
             "holdfast.yaml",
             Stage.Read("holdfast.yaml").Replace("path: plain", Repository, StringComparison.Ordinal)
         );
-        await RunAsync("backup");
+        var asked = await Stage.RunAsync(ExitCode.Refused, "run");
+        await _repository.RunAsync("approve", Regex.Match(asked, @"approve (\d[-\w]+)").Groups[1].Value);
 
         await _repository.RunAsync("restore", "data:.", "--at", "2024-02-01", "--to", "./back");
 
