@@ -1,13 +1,16 @@
+using Holdfast.Adapters.Stores;
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Adapters.Restic;
 
 /// <summary>Estimates the room in a store that does not report it, from what the store has refused.</summary>
 internal sealed class QuotaEstimate(Repository repository)
 {
-    // For the lock, the trees, the index and the snapshot of a run.
-    private const long Overhead = 64 << 10;
-
     /// <summary>The bytes that new contents may take; null if there is no estimate.</summary>
-    public long? Room => repository.NotedList(Notes.Quota) is [var quota, _] ? quota - Used - Overhead : null;
+    public long? Room =>
+        repository.NotedList(Notes.Quota) is [var quota, _]
+            ? IObjectStore.RoomForBulk(new Capacity(Math.Max(quota, 1), quota - Used, 0, 0))
+            : null;
 
     /// <summary>How long ago the store refused something; null if there is no estimate.</summary>
     public TimeSpan? Age =>

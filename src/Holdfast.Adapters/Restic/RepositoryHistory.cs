@@ -173,6 +173,8 @@ internal sealed class RepositoryHistory(
         _isRun |= job is not null;
         using var turn = await TakeTurnAsync(isFresh: true, cancellation);
         var findings = await ReaderOf(state).ReadAsync(job, cancellation);
+        if (job is not null)
+            findings.AddRange(await Open.Snapshots.CheckLatestAsync(cancellation));
         // A damaged index costs nothing.
         var damage = Repository.Damage.Where(one => Open.Snapshots.Unreadable.ContainsKey(one.Path));
         if (Repository.Config.Damage is { } cause)
@@ -561,8 +563,10 @@ internal sealed class RepositoryHistory(
             );
     }
 
-    private IEnumerable<Finding> FindObstacles()
+    public IEnumerable<Finding> FindObstacles()
     {
+        if (!Exists)
+            yield break;
         if (HasLostSnapshots)
             yield return new Finding(
                 Finding.LostSnapshots,

@@ -8,6 +8,7 @@ namespace Holdfast.Adapters.Restic;
 internal sealed class SnapshotFiles(Repository repository)
 {
     private readonly Dictionary<ObjectId, SnapshotFile> _all = [];
+    private Dictionary<ObjectId, RepositoryFile> _listed = [];
 
     /// <summary>Those that the last listing found and could read, with the changes of this process since.</summary>
     public IReadOnlyCollection<SnapshotFile> All => _all.Values;
@@ -19,7 +20,7 @@ internal sealed class SnapshotFiles(Repository repository)
     public async Task RefreshAsync(CancellationToken cancellation)
     {
         var cached = ListCached();
-        var listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
+        var listed = _listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
         var gone = new HashSet<ObjectId>();
         _all.Clear();
         Unreadable.Clear();
@@ -96,14 +97,53 @@ internal sealed class SnapshotFiles(Repository repository)
         );
     }
 
+    /// <summary>
+    /// Reads the last snapshot of each job of this machine again, and any that is listed as empty. Its cache hides damage
+    /// that another machine would meet.
+    /// </summary>
+    /// <returns>A warning for each damaged one, which <see cref="RepairAsync"/> then writes again.</returns>
+    public async Task<List<Finding>> CheckLatestAsync(CancellationToken cancellation)
+    {
+        var doubted =
+            from series in SnapshotSeries.Of(All)
+            from one in series.Snapshots
+            let file = _listed.GetValueOrDefault(one.Id)
+            where file is not null && one.Host == repository.Host
+            where file.Stored.Size == 0 || (one.Own is not null && one.Id == series.Last.Id)
+            select file;
+        var found = new List<Finding>();
+        foreach (var file in doubted)
+        {
+            if (!await repository.Files.IsDamagedAsync(file, cancellation))
+                continue;
+            repository.Note(Notes.HasDamagedSnapshots, 1);
+            found.Add(
+                new Finding(
+                    Finding.Repository,
+                    Severity.Warning,
+                    file.Path,
+                    $"{repository.Files.Store}: {file.Path}: this snapshot is damaged, and is written again",
+                    "'holdfast verify --read' looks for further damage. If the store cannot delete, remove that file on its server"
+                )
+            );
+        }
+        return found;
+    }
+
     /// <summary>Writes the damaged snapshots again that this machine has a copy of.</summary>
     public async Task RepairAsync(CancellationToken cancellation)
     {
         if (repository.Note(Notes.HasDamagedSnapshots) == 0)
             return;
+        // Where nothing can be deleted, those that were written again before are still there.
+        var replaced = SnapshotSeries.Of(All).SelectMany(series => series.Replaced).Select(one => one.Id).ToHashSet();
         foreach (var file in (await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation)).Values)
         {
-            if (_all.TryGetValue(file.Id, out var known) && await repository.Files.IsDamagedAsync(file, cancellation))
+            if (
+                !replaced.Contains(file.Id)
+                && _all.TryGetValue(file.Id, out var known)
+                && await repository.Files.IsDamagedAsync(file, cancellation)
+            )
                 await ReplaceAsync(known, cancellation);
         }
         repository.Note(Notes.HasDamagedSnapshots, 0);

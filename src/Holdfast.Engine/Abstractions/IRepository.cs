@@ -187,6 +187,9 @@ public interface IRepository
     /// <summary>Whether a run of a job had no room for all files, and none has saved everything since.</summary>
     bool LackedRoom(string job);
 
+    /// <summary>What keeps data from being deleted.</summary>
+    IEnumerable<Finding> FindObstacles();
+
     /// <summary>Records <see cref="LackedRoom"/>.</summary>
     void NoteRoom(string job, bool isFull);
 

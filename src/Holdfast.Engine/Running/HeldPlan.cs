@@ -122,6 +122,9 @@ internal sealed class HeldPlan
             Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted {(_request.ExpiresDeleted ? "has passed" : "is set")}" };
         }
 
+        if (Shortage is not null && _request.Destination.GetCapability<IRepository>()?.FindObstacles().FirstOrDefault() is { } obstacle)
+            Shortage = Shortage with { Message = $"{Shortage.Message}. No room can be made: {obstacle.Message}; {obstacle.Advice}" };
+
         bool CostsTooMuch(Reclaimable one) => one.AwaitsSuccessor && fitting.Bytes < demand.Bytes && one.Frees.Bytes > 2 * fitting.Bytes;
 
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)

@@ -84,6 +84,26 @@ public sealed class BucketRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_run_without_room_says_why_nothing_is_pruned()
+    {
+        await using var server = await StartAsync();
+        WriteNoise("report", 200_000);
+        (await _lab.RunAsync("run")).Ended(0);
+        _bucket.Lose(Keys("snapshots/").Single());
+        (await _lab.RunAsync("run")).Ended(0);
+        _bucket.Quota = 1_000_000;
+        WriteNoise("image", 2_000_000);
+
+        var run = (await _lab.RunAsync("run")).Ended(1);
+
+        Assert.Contains(
+            "No room can be made: snapshots of this machine were deleted",
+            run.Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_quota_without_room_for_a_lock_is_not_answered_with_deleting_versions()
     {
         await using var server = await StartAsync();

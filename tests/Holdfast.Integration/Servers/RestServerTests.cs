@@ -88,6 +88,29 @@ public sealed class RestServerTests : IAsyncDisposable
         );
     }
 
+    [Theory]
+    [InlineData("rclone-rest", 1)]
+    [InlineData("rclone-appending", 2)]
+    public async Task A_run_writes_its_last_snapshot_once_more_if_the_server_has_lost_its_content(
+        string server,
+        int files
+    )
+    {
+        await StartAsync(server);
+        _lab.Write("report", "saved");
+        Shell.Run("touch -d '1 hour ago' \"$1\"", _lab.Source("report"));
+        (await _lab.RunAsync("run")).Ended(0);
+        File.WriteAllBytes(Snapshots.Single(), []);
+
+        var run = (await _lab.RunAsync("run")).Ended(0);
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Contains("this snapshot is damaged", run.Output, StringComparison.Ordinal);
+        Assert.Equal(files, Snapshots.Length);
+        var intact = Path.GetFileName(Snapshots.Single(file => new FileInfo(file).Length > 0));
+        Assert.Equal("saved", (await ResticAsync("dump", intact, _lab.Source("report"))).Output);
+    }
+
     [Fact]
     public async Task A_purge_on_a_server_that_only_appends_is_refused_before_it_writes()
     {

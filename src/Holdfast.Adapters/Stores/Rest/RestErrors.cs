@@ -46,7 +46,11 @@ internal static class RestErrors
         if (Classify(error).Kind != FailureKind.Permanent)
             return new(store, path, StoreFault.Transient, error.Message, error);
         if (error is not RestRefusedException refused)
-            return error is not StoreException && ConnectionErrors.Explain(error) is { } cause ? Unusable(cause) : null;
+            return
+                error is not StoreException
+                && ConnectionErrors.Explain(error, "ca-file, or in RESTIC_CACERT for a location") is { } cause
+                ? Unusable(cause)
+                : null;
         return (int)refused.Status switch
         {
             401 => Unusable(

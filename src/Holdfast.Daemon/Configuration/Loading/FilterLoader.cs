@@ -73,6 +73,8 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern such as **/cache", "Borg's prefixes are not understood; this is taken as a name"));
         if (pattern is ['!', _, ..] && !rules[0].IsInclude && !RuleFile.IsOtherRule(text))
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", $"'+ {Shorten.Text(pattern[1..])}' before the rule that excludes it", "an exclamation mark does not negate, as it does for restic and git; this is taken as a name to exclude"));
+        if (PatternPaths.FindVariable(pattern) is { } variable)
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", $"the value of {Shorten.Text(variable)} in its place", "variables are not expanded; this is taken as a name"));
         if (_sources.Count == 0 && pattern.Split('/', 2) is [{ Length: > 0 } top, { Length: > 0 } rest] && top == Path.GetFileName(root) && !paths.Exists($"/{top}", root))
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern inside the source", $"the source's own name is no part of its paths; write /{Shorten.Text(rest)}"));
         if (FindAmbiguous(pattern) is var (system, name))

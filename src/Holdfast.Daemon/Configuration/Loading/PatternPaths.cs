@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Holdfast.Adapters.Files;
 
 namespace Holdfast.Daemon.Configuration.Loading;
@@ -24,8 +25,13 @@ internal sealed class PatternPaths(string? home, IPathResolver paths)
         // The store or the pattern may name the way through a link. A path that the store has is meant as it is.
         var (start, rest) = SplitAtWildcard(full);
         if (start.Length <= 1 || paths.Resolve(root + start).Exists) return pattern;
-        return Below(paths.Resolve(root).Path, paths.Resolve(start).Path + rest) ?? pattern;
+        return Below(paths.Resolve(root).Path, paths.Resolve(start).Path + rest) ?? BelowWildcards(root, full) ?? pattern;
     }
+
+    /// <summary>The first name in a pattern that looks like a variable of a shell, other than the home directory at its start.</summary>
+    public static string? FindVariable(string pattern) =>
+        pattern.Split('/').Skip(HomeNames.Any(name => pattern.StartsWith(name, StringComparison.Ordinal)) ? 1 : 0)
+            .FirstOrDefault(name => name is ['$', .. var rest] && rest.Trim('{', '}') is [>= 'A' and <= 'Z', ..] word && word.All(c => c is (>= 'A' and <= 'Z') or (>= '0' and <= '9') or '_'));
 
     /// <summary>Whether no path in the store can match.</summary>
     /// <param name="pattern">The pattern from the top of the store.</param>
@@ -47,6 +53,19 @@ internal sealed class PatternPaths(string? home, IPathResolver paths)
     }
 
     private static string? Below(string root, string path) => root.Length > 1 && path.StartsWith(root + '/', StringComparison.Ordinal) && path.Length > root.Length + 1 ? path[root.Length..] : null;
+
+    // In the store /home/ada, "/home/*/.cache" is "/.cache", and "/home/**/.cache" is ".cache".
+    private static string? BelowWildcards(string root, string pattern)
+    {
+        var (above, parts) = (root.Split('/', StringSplitOptions.RemoveEmptyEntries), pattern[1..].Split('/'));
+        var depth = above.Zip(parts).TakeWhile(pair => pair.Second != "**" && FileSystemName.MatchesSimpleExpression(pair.Second, pair.First, ignoreCase: false)).Count();
+        return parts[depth..] switch
+        {
+            [[_, ..], ..] rest when depth == above.Length && depth > 0 => $"/{string.Join('/', rest)}",
+            ["**", [_, ..], ..] rest when depth > 0 => string.Join('/', rest[1..]),
+            _ => null,
+        };
+    }
 
     // "/srv/lab/private/*.key" begins with the directory /srv/lab/private.
     private static (string Start, string Pattern) SplitAtWildcard(string pattern)

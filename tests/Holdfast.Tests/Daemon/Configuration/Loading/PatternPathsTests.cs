@@ -43,6 +43,20 @@ public sealed class PatternPathsTests
         Assert.Equal(meant, new PatternPaths(null, paths).FromRoot(pattern, "/home/ada"));
     }
 
+    [Theory]
+    [InlineData("/home/*/.cache", "/.cache")]
+    [InlineData("/home/a?a/mail/*.tmp", "/mail/*.tmp")]
+    [InlineData("/home/**/node_modules/", "node_modules/")]
+    [InlineData("/home/b*/.cache", "/home/b*/.cache")]
+    [InlineData("/home/*/", "/home/*/")]
+    [InlineData("/*/*/.cache", "/*/*/.cache")]
+    public void A_full_path_may_have_wildcards_above_the_store(string pattern, string meant)
+    {
+        Assert.Equal(meant, new PatternPaths(null, new FakePaths().Absent("/home/ada/home")).FromRoot(pattern, "/home/ada"));
+        // A store with a directory of that name is meant itself.
+        Assert.Equal(pattern, new PatternPaths(null, new FakePaths()).FromRoot(pattern, "/home/ada"));
+    }
+
     [Fact]
     public void A_path_that_lies_elsewhere_on_this_machine_matches_nothing_in_the_store()
     {
@@ -73,6 +87,8 @@ public sealed class PatternPathsTests
     [InlineData("/srv/a", "/media", false, "it leaves out /a/media and /data/media")]
     [InlineData("/srv/a", "sh:**/media", true, "Borg's prefixes")]
     [InlineData("/srv/a", "!media", true, "does not negate")]
+    [InlineData("/srv/a", "$DATA_DIR/media", true, "variables are not expanded")]
+    [InlineData("/srv/a", "$RECYCLE.BIN/", true, null)]
     public void An_exclusion_does_not_hit_or_miss_a_further_source_unnoticed(string first, string pattern, bool isSaved, string? warning)
     {
         var result = Reading.Load($$"""
