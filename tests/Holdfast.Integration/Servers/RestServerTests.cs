@@ -98,7 +98,7 @@ public sealed class RestServerTests : IAsyncDisposable
     {
         await StartAsync(server);
         _lab.Write("report", "saved");
-        Shell.Run("touch -d '1 hour ago' \"$1\"", _lab.Source("report"));
+        File.SetLastWriteTimeUtc(_lab.Source("report"), DateTime.UtcNow.AddHours(-1));
         (await _lab.RunAsync("run")).Ended(0);
         File.WriteAllBytes(Snapshots.Single(), []);
 
