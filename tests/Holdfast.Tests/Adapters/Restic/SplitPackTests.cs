@@ -45,29 +45,14 @@ public sealed class SplitPackTests : IDisposable
         Assert.InRange(line.Breaks, 1, 10);
     }
 
-    private sealed class ShortConnections(IObjectStore inner, int longest) : IObjectStore
+    private sealed class ShortConnections(IObjectStore inner, int longest) : ObjectStoreWrapper(inner)
     {
         public int Breaks { get; private set; }
 
-        public ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
-            TreePath folder,
-            CancellationToken cancellation
-        ) => inner.ListObjectsAsync(folder, cancellation);
-
-        public ValueTask<int> ReadObjectAsync(
-            TreePath path,
-            long offset,
-            Memory<byte> buffer,
-            CancellationToken cancellation
-        ) => inner.ReadObjectAsync(path, offset, buffer, cancellation);
-
-        public ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation) =>
-            inner.DeleteObjectAsync(path, cancellation);
-
-        public ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation)
+        public override ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation)
         {
             if (file.Content.Count <= longest)
-                return inner.WriteObjectAsync(file, cancellation);
+                return base.WriteObjectAsync(file, cancellation);
             Breaks++;
             throw new StoreException("nas", file.Path, StoreFault.Transient, "connection reset");
         }

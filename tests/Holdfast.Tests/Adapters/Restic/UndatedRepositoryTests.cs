@@ -109,28 +109,18 @@ public sealed class UndatedRepositoryTests : IAsyncDisposable
         return open;
     }
 
-    private sealed class Undated(IObjectStore inner) : IObjectStore
+    private sealed class Undated(IObjectStore inner) : ObjectStoreWrapper(inner)
     {
         public bool IsDown { get; set; }
 
-        public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
+        public override async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
             TreePath folder,
             CancellationToken cancellation
-        ) => [.. (await inner.ListObjectsAsync(folder, cancellation)).Select(one => one with { Modified = null })];
+        ) => [.. (await base.ListObjectsAsync(folder, cancellation)).Select(one => one with { Modified = null })];
 
-        public ValueTask<int> ReadObjectAsync(
-            TreePath path,
-            long offset,
-            Memory<byte> buffer,
-            CancellationToken cancellation
-        ) => inner.ReadObjectAsync(path, offset, buffer, cancellation);
-
-        public ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation) =>
-            inner.WriteObjectAsync(file, cancellation);
-
-        public ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation) =>
+        public override ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation) =>
             IsDown
                 ? throw new StoreException("nas", path, StoreFault.Transient, "down")
-                : inner.DeleteObjectAsync(path, cancellation);
+                : base.DeleteObjectAsync(path, cancellation);
     }
 }
