@@ -22,7 +22,7 @@ take_suite() {
     read_end "$name"
     total=$(count Total "$log")
     if [ -z "$total" ]; then
-        tail -40 "$log"
+        grep -av '^Ok, passed [0-9]* tests' "$log" | tail -40 | cut -c "-$longest_line"
         echo "not ok $name: the runner ended with $code and no summary"
         failed=$((failed + 1))
         return
