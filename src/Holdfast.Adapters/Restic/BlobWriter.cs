@@ -41,6 +41,9 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     // Half of the last pack whose upload broke. It grows again while uploads succeed.
     private volatile int _sizeByBreaks = PackSize;
 
+    /// <summary>Checks blobs that are stored already; null to trust them.</summary>
+    public ReusedBlobs? Reused { get; set; }
+
     /// <summary>The size of the smallest pack for which the store had no room; 0 for none.</summary>
     public long RefusedBytes { get; private set; }
 
@@ -52,7 +55,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     public async ValueTask<ObjectId> SaveAsync(bool isTree, ReadOnlyMemory<byte> plain, CancellationToken cancellation)
     {
         var blob = new Blob(ObjectId.Of(plain.Span), isTree);
-        if (Has(blob))
+        if (Has(blob) && (Reused is null || !await Reused.IsDamagedAsync(blob, cancellation)))
             return blob.Id;
         var buffer = ArrayPool<byte>.Shared.Rent(RepositoryKey.RoomFor(plain.Length));
         try

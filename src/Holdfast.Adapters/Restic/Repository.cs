@@ -124,6 +124,12 @@ internal sealed class Repository(
             "no data is lost by that; the next backup replaces it"
         );
         index.Unlist(file.Id);
+        NoteDamage();
+    }
+
+    /// <summary>Makes pruning due now: restic finds errors for as long as a damaged file is there.</summary>
+    public void NoteDamage()
+    {
         Note(Notes.HasGarbage, 1);
         Note(Notes.Pruned, 0);
     }

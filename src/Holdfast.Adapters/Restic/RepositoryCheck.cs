@@ -113,12 +113,10 @@ internal sealed class RepositoryCheck(
             ReportPack(file.Path, $"this pack is damaged: {problem}");
     }
 
-    // restic finds errors until the pack is pruned, so that does not wait for the next day.
     private void ReportPack(TreePath pack, string problem)
     {
         repository.Report(pack, problem, Advice);
-        repository.Note(Notes.HasGarbage, 1);
-        repository.Note(Notes.Pruned, 0);
+        repository.NoteDamage();
     }
 
     private async Task<List<Lack>> WalkAsync(CancellationToken cancellation)

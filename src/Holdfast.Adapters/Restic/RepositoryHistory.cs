@@ -175,6 +175,8 @@ internal sealed class RepositoryHistory(
         var findings = await ReaderOf(state).ReadAsync(job, cancellation);
         if (job is not null)
             findings.AddRange(await Open.Snapshots.CheckLatestAsync(cancellation));
+        if (job is not null && Repository.Index.ListFiles().Count > 0 && await IsFirstRunAsync(job))
+            Open.Writer.Reused = new ReusedBlobs(Repository, Open.Reader);
         // A damaged index costs nothing.
         var damage = Repository.Damage.Where(one => Open.Snapshots.Unreadable.ContainsKey(one.Path));
         if (Repository.Config.Damage is { } cause)
@@ -189,6 +191,10 @@ internal sealed class RepositoryHistory(
                 ),
             ];
         return [.. findings, .. damage, .. job is null ? [] : FindObstacles().Concat(FindCreation())];
+
+        async Task<bool> IsFirstRunAsync(string name) =>
+            await state.Baselines.FindPairAsync(name, store.Uuid, cancellation) is not { } pair
+            || await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [];
     }
 
     public async ValueTask<Finding?> MarkLostAsync(
@@ -241,7 +247,12 @@ internal sealed class RepositoryHistory(
         );
     }
 
-    public async ValueTask WriteAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<Finding>> WriteAsync(
+        IStateDb state,
+        SyncPair pair,
+        RunRecord run,
+        CancellationToken cancellation
+    )
     {
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
         if (!Series.IsForeign(pair.Job) && await WriterOfAsync(state, pair, cancellation) is { } writer)
@@ -249,6 +260,7 @@ internal sealed class RepositoryHistory(
         // A take-over lasts until a snapshot shows it.
         if (Writer is not null && FindWriter()?.Run == Writer.Run)
             await state.Stores.TakeOverAsync(store.Name, false, cancellation);
+        return [.. Open.Writer.Reused?.ListFindings() ?? []];
     }
 
     public async ValueTask CheckpointAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation)

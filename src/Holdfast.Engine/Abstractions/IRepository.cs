@@ -93,7 +93,13 @@ public interface IRepository
     /// <param name="pair">The pair.</param>
     /// <param name="run">The run that writes. Unless it has come to its end, no snapshot is added.</param>
     /// <param name="cancellation">Cancels the call; the next run writes a snapshot.</param>
-    ValueTask WriteAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation);
+    /// <returns>What is doubtful about the data that the run found stored already.</returns>
+    ValueTask<IReadOnlyList<Finding>> WriteAsync(
+        IStateDb state,
+        SyncPair pair,
+        RunRecord run,
+        CancellationToken cancellation
+    );
 
     /// <summary>
     /// Writes what a running backup has recorded as an incomplete snapshot, unless the repository has a finished one of

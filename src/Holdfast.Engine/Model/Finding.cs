@@ -51,6 +51,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of the finding that a job does not take over what restic excluded.</summary>
     public const string ResticExcludes = "restic-excludes";
 
+    /// <summary>Code of the finding that a first run relies on data in a repository which it has not read.</summary>
+    public const string UnreadData = "unread-data";
+
     /// <summary>Code of the note that a scheduled <c>restic forget</c> would remove the snapshots of a job.</summary>
     public const string ResticForget = "restic-forget";
 

@@ -231,14 +231,15 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     /// <param name="run">The run that writes, as it will be recorded.</param>
     /// <param name="store">The store.</param>
     /// <param name="cancellation">Gives up; the next run writes what is missing.</param>
-    public async Task WriteAsync(SyncPair pair, RunRecord run, IStore store, CancellationToken cancellation)
+    /// <returns>What is doubtful about the data that it lists.</returns>
+    public async Task<IReadOnlyList<Finding>> WriteAsync(SyncPair pair, RunRecord run, IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(pair);
         ArgumentNullException.ThrowIfNull(run);
         ArgumentNullException.ThrowIfNull(store);
-        if (store.GetCapability<IRepository>() is { } repository) await repository.WriteAsync(state, pair, run, cancellation);
-        if (FilesOf(store) is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } known) return;
-        if (await state.Catalogs.BeginAsync(pair, run, cancellation) is not { } draft) return;
+        if (store.GetCapability<IRepository>() is { } repository) return await repository.WriteAsync(state, pair, run, cancellation);
+        if (FilesOf(store) is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } known) return [];
+        if (await state.Catalogs.BeginAsync(pair, run, cancellation) is not { } draft) return [];
         pair = await state.Baselines.OpenPairAsync(pair.Job, pair.DestinationUuid, cancellation);
         var mounts = (await state.Baselines.MountsAsync(pair, cancellation)).Select(mount => (mount.Path, mount.FileSystem));
         var header = new CatalogHeader(pair.Job, run.Source ?? "", pair.SourceFileSystem, pair.DestinationFileSystem, run.Id, time.GetUtcNow(), [.. mounts])
@@ -274,6 +275,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         if (folder == Folder) await StoreWriter.WriteHeadAsync(files, file, cancellation);
         await state.Catalogs.EndAsync(draft, file.Part, lines, cancellation);
         await DeleteObsoleteAsync(pair, known.Name, files, cancellation);
+        return [];
     }
 
     /// <summary>Writes the catalogs of all jobs of a store, after a change that none of their runs made. Needs its lock.</summary>

@@ -148,7 +148,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
             await state.Catalogs.ConfirmAsync(pair, cancellation);
         try
         {
-            await _catalog.WriteAsync(pair, run, request.Destination, cancellation);
+            _findings.AddRange(await _catalog.WriteAsync(pair, run, request.Destination, cancellation));
             // A new machine has nothing but the catalog, and not everybody schedules checks.
             if (
                 isComplete

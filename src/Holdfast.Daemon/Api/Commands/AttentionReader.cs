@@ -22,7 +22,7 @@ internal static class AttentionReader
         var known = Array.FindAll(open, one => one.Finding.Severity >= Severity.Warning);
         // Notes on how a source is read: those of a plan, and those that a run is the first to make.
         var notes = run.Planned.Concat(open.Where(one => one.Since >= run.Started).Select(one => one.Finding))
-            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or Finding.EditedSinceRestore or Finding.NewRepository or Finding.ResticExcludes or Finding.ResticForget or "no-source-snapshot")
+            .Where(finding => finding.Code is Finding.LeftOut or Finding.BeingWritten or Finding.EditedSinceRestore or Finding.NewRepository or Finding.ResticExcludes or Finding.ResticForget or Finding.UnreadData or "no-source-snapshot")
             .OrderBy(finding => finding.Code == Finding.LeftOut).Select(finding => FindingRows.Of(run.Job, finding)).ToArray();
         if (notes.Length > MaxNotes)
         {

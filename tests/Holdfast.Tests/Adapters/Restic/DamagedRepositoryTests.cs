@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
@@ -43,6 +44,27 @@ public sealed class DamagedRepositoryTests : IDisposable
         Assert.NotEqual(ExitCode.Done, code);
         Assert.Contains(message, told, StringComparison.Ordinal);
         Assert.Equal(before, Stage.Tree("one"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_first_run_saves_again_what_is_damaged_in_the_data_of_restic(bool isApproved)
+    {
+        _repository.WriteNoise("large", 3 << 20);
+        Stage.Write("data/private", "secret");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", $"--exclude={(isApproved ? "private" : "none")}", Stage.Place("data"));
+        RepositoryFixture.Damage(_repository.Files("data")[0], offset: 1 << 20);
+        Stage.Time.Advance(TimeSpan.FromMinutes(1));
+
+        var (_, told) = await Stage.TryAsync("run");
+        if (isApproved)
+            told = await _repository.RunAsync("approve", Regex.Match(told, @"approve (\d[-\w]+)").Groups[1].Value);
+
+        Assert.Contains("was damaged, and is saved again", told, StringComparison.Ordinal);
+        await Stage.DayAsync();
+        await _repository.AssertSavedAsync();
     }
 
     [Theory]
