@@ -58,6 +58,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         var scheduler = new Scheduler(await JobSchedule.ReadAsync(config, services.State.Runs, before.Owed, cancellation), new SchedulerParts(runner, watches, switches, log, time));
         gate.Join(scheduler, runner);
         reloader.UnderWay = () => scheduler.UnderWay;
+        reloader.Followed = reloaded => Log(reloaded);
         using var door = ApiListener.Open(config.Server, config.StateDirectory, time);
         // With an address that cannot be used, the dashboard would no longer be reachable to correct it.
         if (door.Trouble is { } trouble && before.IsServed) throw new IOException($"server.listen: {trouble}");
@@ -94,9 +95,10 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
 
     /// <summary>Loads the configuration file again, and logs what comes of it.</summary>
     /// <returns>Whether it is valid.</returns>
-    public bool Reload()
+    public bool Reload() => Log(reloader.Reload());
+
+    private bool Log(ReloadResult reloaded)
     {
-        var reloaded = reloader.Reload();
         foreach (var error in reloaded.Config.Errors) logs.Log.Error("daemon", "the configuration file has errors; the previous configuration stays in effect", ("error", error));
         foreach (var warning in reloaded.Config.Warnings) logs.Log.Warn("daemon", "configuration", ("warning", warning));
         if (reloaded.Config.Config is null) return false;

@@ -104,6 +104,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             SyncStateExport = records,
             UnavailableStores = unavailableStores,
             OpenLeases = parts.Open,
+            FindEdited = () => gate?.Reloader?.FollowFilters(),
             Random = new Random(random.Next()),
             Retrying = text =>
             {

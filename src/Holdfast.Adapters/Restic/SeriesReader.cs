@@ -247,20 +247,18 @@ internal sealed class SeriesReader(
                 $"restic has also saved {string.Join(", ", left)}; no job saves all of that to this repository",
                 "add what you still need to the job; its earlier snapshots stay"
             );
-        var rules = options
-            .Jobs.Where(one => one.Name == job)
-            .SelectMany(one => one.Filters.Rules)
-            .Select(rule => rule.Text);
-        if (
-            earlier.SelectMany(last => last.Excludes).ExceptBy(rules, pattern => $"- {pattern}").ToList()
-            is [_, ..] patterns
-        )
+        var patterns = earlier
+            .SelectMany(last => last.Excludes)
+            .Distinct()
+            .Where(pattern => options.Jobs.Any(one => one.Name == job && !Follows(one, pattern)))
+            .ToList();
+        if (patterns.Count > 0)
             yield return new Finding(
                 Finding.ResticExcludes,
                 Severity.Warning,
                 TreePath.Root,
                 $"restic has left out {string.Join(", ", patterns)}; this job follows only its own filters",
-                "'holdfast explain PATH' shows whether it saves a path, and 'holdfast purge' removes one that it has saved"
+                "write them into a file for its 'exclude-file'; 'holdfast purge' removes a path that it has saved"
             );
         else if (earlier.Count > 0)
             yield return new Finding(
@@ -268,7 +266,7 @@ internal sealed class SeriesReader(
                 Severity.Info,
                 TreePath.Root,
                 "restic does not record what --exclude-file and --exclude-if-present left out; this job follows only its own filters",
-                "if you used these, add filters to the job; 'holdfast purge' removes a path that it has saved"
+                "if you used these, set 'exclude-file' of the job and 'exclude-if-present' of its source; 'holdfast purge' removes a path that it has saved"
             );
         if (earlier.Count > 0)
             yield return new Finding(
@@ -281,6 +279,26 @@ internal sealed class SeriesReader(
 
         static bool IsIn(string path, IEnumerable<string> directories) =>
             directories.Any(directory => $"{path}/".StartsWith($"{directory.TrimEnd('/')}/", StringComparison.Ordinal));
+    }
+
+    private static bool Follows(RepositoryJob job, string pattern)
+    {
+        var rules = job.Filters.Rules.Select(rule => rule.Text).ToHashSet();
+        try
+        {
+            var parsed = ResticPattern.Parse(pattern);
+            return (rules.Contains($"- {pattern}") && !pattern.Contains("/**/", StringComparison.Ordinal))
+                || job.Directories.All(source =>
+                    rules.IsSupersetOf(
+                        parsed.RulesFor(job.Directory is null ? TreePath.From(source.Key) : TreePath.Root, source.Value)
+                    )
+                );
+        }
+        catch (FormatException)
+        {
+            // No rules have its meaning.
+            return false;
+        }
     }
 
     private IEnumerable<Finding> FindPredecessors(string job) =>

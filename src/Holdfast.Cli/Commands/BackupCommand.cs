@@ -57,6 +57,12 @@ internal sealed class BackupCommand(GlobalOptions globals)
         HelpName = "PATTERN",
     };
 
+    private readonly Option<string[]> _excludeFiles = new("--exclude-file")
+    {
+        Description = "Leave out what restic would with this file, which must stay in its place. Can be repeated.",
+        HelpName = "FILE",
+    };
+
     private readonly Option<bool> _dryRun = GlobalOptions.DryRun();
 
     /// <summary>Makes the command.</summary>
@@ -71,6 +77,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
             _password,
             _host,
             _excluded,
+            _excludeFiles,
             _dryRun,
         };
         command.SetAction(RunAsync);
@@ -150,6 +157,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
             PasswordFile = password,
             Host = parse.GetValue(_host),
             Excluded = parse.GetValue(_excluded) ?? [],
+            ExcludeFiles = [.. (parse.GetValue(_excludeFiles) ?? []).Select(context.FullPath)],
         };
     }
 

@@ -236,7 +236,7 @@ public record StatusRow
 /// <summary>Whether the daemon uses its configuration file.</summary>
 public sealed record ConfigurationStatus
 {
-    /// <summary><c>none</c>: there is no file yet; <c>applied</c>; <c>after-runs</c>: a new configuration waits for the current runs to end; <c>failed</c>: a new configuration could not be used, and the previous one stays in effect.</summary>
+    /// <summary><c>none</c>: there is no file yet; <c>applied</c>; <c>edited</c>: the file has changed since it was loaded; <c>after-runs</c>: a new configuration waits for the current runs to end; <c>failed</c>: a new configuration could not be used, and the previous one stays in effect.</summary>
     public required string State { get; init; }
 
     /// <summary>The same in a sentence; null when it is applied.</summary>

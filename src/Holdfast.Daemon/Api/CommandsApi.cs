@@ -70,8 +70,9 @@ internal sealed class CommandsApi(ApiContext parts)
             !isFirst && who.IsLocal && command is { MakesRuns: true }
                 ? parts.Reloader.File.CallerSettings(parts.Services.Config).Difference(request.Options)
                 : null;
+        var hasNewFilters = parts.Reloader.FollowFilters() is not null && parts.Reloader.UnderWay() == 0;
         var refusal = difference is null
-            ? FindRefusal(isFirst, command is { MakesRuns: true })
+            ? FindRefusal(isFirst || hasNewFilters, command is { MakesRuns: true })
             : End((int)ExitCode.Usage, difference);
         using var given = refusal is not null ? null : parts.Commands.TryBegin(who, command is { MakesRuns: true });
         if (given is not null)
@@ -92,10 +93,10 @@ internal sealed class CommandsApi(ApiContext parts)
         await sending;
     }
 
-    private ControlEvent? FindRefusal(bool isFirst, bool makesRuns) =>
-        isFirst || parts.Stopping.IsCancellationRequested
+    private ControlEvent? FindRefusal(bool isOutdated, bool makesRuns) =>
+        isOutdated || parts.Stopping.IsCancellationRequested
             ? (
-                isFirst || parts.Reloader.IsPending
+                isOutdated || parts.Reloader.IsPending
                     ? Reloading()
                     : End(ControlProtocol.BusyExit, "the daemon is stopping")
             )

@@ -22,6 +22,9 @@ internal sealed record BackupArguments(IReadOnlyList<string> Folders, string Des
     /// <summary>Patterns to add to the <c>exclude</c> of the job.</summary>
     public IReadOnlyList<string> Excluded { get; init; } = [];
 
+    /// <summary>Files to add to its <c>exclude-file</c>, absolute.</summary>
+    public IReadOnlyList<string> ExcludeFiles { get; init; } = [];
+
     /// <summary>The jobs of an earlier installation that the destination has records of, the latest first.</summary>
     public IReadOnlyList<FoundJob> Earlier { get; init; } = [];
 

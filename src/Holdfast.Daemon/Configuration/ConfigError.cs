@@ -58,4 +58,7 @@ public sealed record ConfigResult(HoldfastConfig? Config, IReadOnlyList<ConfigEr
     /// <summary>The configuration.</summary>
     /// <exception cref="ConfigException">There are errors.</exception>
     public HoldfastConfig Required => Config ?? throw new ConfigException(Errors);
+
+    /// <summary>What was read, also if it has errors; null if the file is no configuration at all.</summary>
+    internal ConfigInputs? Inputs { get; init; }
 }

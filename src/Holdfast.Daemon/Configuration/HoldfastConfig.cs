@@ -22,6 +22,9 @@ public sealed record HoldfastConfig
     /// <summary>Jobs in the order of the file.</summary>
     public required IReadOnlyList<JobConfig> Jobs { get; init; }
 
+    /// <summary>What it was loaded from.</summary>
+    internal ConfigInputs? Inputs { get; init; }
+
     /// <summary>Warnings about include rules without effect.</summary>
     public IReadOnlyList<ConfigError> UnreachableIncludes { get; init; } = [];
 

@@ -90,6 +90,7 @@ internal static class JobFields
         new("filters", new ListShape(new FilterShape()), "Ordered filter rules as in rsync: the first match decides; files without a match are included.") { DefaultInWords = "everything is included" },
         new("filter-from", new ListShape(new PathShape("a file of filters")), "Files with filter rules, one per line, applied after filters; # starts a comment.") { Alias = "filters-from", DefaultInWords = "no file" },
         new("exclude", new ListShape(new ExcludeShape()), "Patterns of files to exclude at any level, applied before filters.") { Kinds = Excluding, DefaultInWords = "nothing is excluded" },
+        new("exclude-file", new ListShape(new PathShape("a file of patterns")), "Files with patterns to exclude, as for restic's --exclude-file, applied last.") { Kinds = Copying, DefaultInWords = "no file" },
         new("include", new ListShape(new ExcludeShape()), "Patterns of the only files to distribute, applied after exclude and filters.")
         {
             Kinds = Where(kind => kind.Kind == JobKind.Distribute),

@@ -68,7 +68,11 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var (destination, sheet) = known is null ? AddDestination(given, location!, request) : (known.Name, null);
         var name = job?.Name
             ?? AddJob(from, destination, earlier, known?.Repository is not null || request.PasswordFile is not null);
-        var doubts = Exclude(name, request.Excluded);
+        var shape = new ExcludeShape();
+        if (request.Excluded.FirstOrDefault(one => !ExcludeShape.IsValid(one)) is { } wrong)
+            throw new JobException($"--exclude '{wrong}': {shape.Advise(wrong) ?? $"expected {shape.Expected}"}");
+        var doubts = Exclude(name, "exclude", request.Excluded)
+            .Concat(Exclude(name, "exclude-file", request.ExcludeFiles));
         SetHost(destination, request, earlier);
         var config = ConfigLoader.Load(sources with { Text = _text }).Required;
         // Anchors and variables of the environment can give the text another effect.
@@ -113,15 +117,12 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     }
 
     // Returns the warnings about the patterns.
-    private List<string> Exclude(string job, IReadOnlyList<string> patterns)
+    private List<string> Exclude(string job, string field, IReadOnlyList<string> patterns)
     {
         if (patterns.Count == 0)
             return [];
-        var shape = new ExcludeShape();
-        if (patterns.FirstOrDefault(one => !ExcludeShape.IsValid(one)) is { } wrong)
-            throw new JobException($"--exclude '{wrong}': {shape.Advise(wrong) ?? $"expected {shape.Expected}"}");
         var without = ConfigLoader.Load(sources with { Text = _text });
-        _text = patterns.Aggregate(_text, (text, one) => ConfigText.AddToList(text, one, "exclude", "jobs", job));
+        _text = patterns.Aggregate(_text, (text, one) => ConfigText.AddToList(text, one, field, "jobs", job));
         var with = ConfigLoader.Load(sources with { Text = _text });
         // A list that the job inherits would be replaced, and one that it shares would be changed for others too.
         if (
@@ -129,17 +130,17 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             || _present.Jobs.Any(one =>
                 one.Name != job && !RulesOf(with, one.Name).SequenceEqual(RulesOf(without, one.Name))
             )
-            || !patterns.All(one => ConfigText.HasItem(_text, one, "jobs", job, "exclude"))
+            || !patterns.All(one => ConfigText.HasItem(_text, one, "jobs", job, field))
         )
             throw new JobException(
-                $"cannot change 'exclude' of the job '{job}' in {sources.File}; add the patterns there yourself"
+                $"cannot change '{field}' of the job '{job}' in {sources.File}; add them there yourself"
             );
         return [.. with.Warnings.Select(Unplaced).Except(without.Warnings.Select(Unplaced))];
 
         static IEnumerable<string> RulesOf(ConfigResult loaded, string name) =>
             loaded.Required.FindJob(name)!.Filters.Rules.Select(rule => rule.Text);
 
-        static string Unplaced(ConfigError one) => $"{one.Message ?? $"--exclude {one.Found}"}: {one.Advice}";
+        string Unplaced(ConfigError one) => $"{one.Message ?? $"--{field} {one.Found}"}: {one.Advice}";
     }
 
     private FoundJob? FindEarlier(BackupArguments request)

@@ -74,6 +74,15 @@ public sealed class FilterRule
         return new FilterRule(text, origin, include, pattern);
     }
 
+    /// <summary>The patterns that together match as one of git or restic, where two stars between slashes also match no directory.</summary>
+    /// <exception cref="FormatException">They would be too many.</exception>
+    public static string[] WithNoDirectories(string pattern)
+    {
+        var parts = pattern.Split("/**/");
+        if (parts.Length > 5) throw new FormatException("too many '**'");
+        return parts[1..].Aggregate(parts[..1], (forms, part) => [.. forms.SelectMany(form => new[] { $"{form}/{part}", $"{form}/**/{part}" })]);
+    }
+
     /// <summary>Excludes what is in a directory, which Holdfast leaves out by itself.</summary>
     /// <param name="directory">Its path from the top, with a slash before it.</param>
     /// <param name="why">The reason, for people.</param>

@@ -153,13 +153,6 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
             );
         if (pattern.TrimEnd('/').Contains('/', StringComparison.Ordinal) && pattern[0] != '/')
             pattern = "/" + pattern;
-        // Two stars between slashes also match no directory at all.
-        var (parts, forms) = (pattern.Split("/**/"), new List<string>());
-        if (parts.Length > 5)
-            throw new FormatException("too many '**'");
-        forms.Add(sign + parts[0]);
-        foreach (var part in parts.Skip(1))
-            forms = [.. forms.SelectMany(form => new[] { $"{form}/{part}", $"{form}/**/{part}" })];
-        return [.. forms];
+        return FilterRule.WithNoDirectories(sign + pattern);
     }
 }

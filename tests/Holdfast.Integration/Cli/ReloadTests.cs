@@ -61,6 +61,32 @@ public sealed class ReloadTests
     }
 
     [Fact]
+    public async Task An_edited_file_of_patterns_applies_to_the_next_run_and_an_edited_configuration_is_named()
+    {
+        using var lab = new CliFixture();
+        var patterns = Path.Combine(lab.Directory, "patterns");
+        await File.WriteAllTextAsync(patterns, "*.tmp\n", Cancellation);
+        await File.WriteAllTextAsync(lab.ConfigFile, lab.Configuration.Replace("mirror: {", $"mirror: {{ exclude-file: {patterns},", StringComparison.Ordinal), Cancellation);
+        var daemon = await lab.StartDaemonAsync();
+        await File.WriteAllTextAsync(lab.ConfigFile, "stores: 1\n", Cancellation);
+        Assert.Equal("edited", Configuration(await lab.RunAsync("status", "--json")));
+        await File.WriteAllTextAsync(lab.ConfigFile, lab.Configuration, Cancellation);
+
+        await File.AppendAllTextAsync(patterns, "secret\n", Cancellation);
+        lab.Write("secret", "one");
+        lab.Write("public", "two");
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+
+        Assert.Equal((false, true), (File.Exists(lab.Copy("secret")), File.Exists(lab.Copy("public"))));
+        await File.AppendAllTextAsync(patterns, "[\n", Cancellation);
+        Assert.Equal("failed", Configuration(await lab.RunAsync("status", "--json")));
+        await File.WriteAllTextAsync(patterns, "", Cancellation);
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Assert.True(File.Exists(lab.Copy("secret")));
+        Assert.Equal(0, await daemon.TerminateAsync());
+    }
+
+    [Fact]
     public async Task A_run_ends_before_a_new_configuration_takes_effect()
     {
         using var lab = new CliFixture();

@@ -23,6 +23,7 @@ internal sealed class ConfigBuilder(SettingsMap settings, string file, string st
         var store = config.FindStore(job.From ?? job.Store ?? "");
         var own = filters(new JobFilters(at, settings.Items(at + "filters"), settings.Items(at + "filter-from"), settings.Items(at + "exclude"), store?.Path)
         {
+            ExcludeFiles = settings.Items(at + "exclude-file"),
             Included = settings.Items(at + "include"),
             Sources = SourceList.Is(job.From) ? [.. job.Sources.Select(name => (name, config.FindStore(name)?.Path))] : [],
         });
@@ -35,6 +36,9 @@ internal sealed record JobFilters(string At, IReadOnlyList<SettingItem> Rules, I
 {
     /// <summary>The stores and their paths, if the job has a list of them.</summary>
     public IReadOnlyList<(string Name, string? Root)> Sources { get; init; } = [];
+
+    /// <summary>Files with patterns of restic.</summary>
+    public IReadOnlyList<SettingItem> ExcludeFiles { get; init; } = [];
 
     /// <summary>Patterns of the only files that take part; none for all.</summary>
     public IReadOnlyList<SettingItem> Included { get; init; } = [];

@@ -30,7 +30,9 @@ public static class ConfigLoader
         overrides.Flags(sources.Flags, outside, top);
         overrides.Defaults(sources.StateDirectory, outside, top);
 
-        var filters = new FilterLoader(errors, warnings, (path, field, origin) => ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, field, origin, errors), new PatternPaths(sources.Environment.GetValueOrDefault("HOME"), sources.Paths));
+        var filterFiles = new Dictionary<string, byte[]?>(StringComparer.Ordinal);
+        byte[]? Read(string path, string field, Origin origin) => filterFiles[path] = ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, field, origin, errors);
+        var filters = new FilterLoader(errors, warnings, Read, new PatternPaths(sources.Environment.GetValueOrDefault("HOME"), sources.Paths), new ExcludeFiles(errors, warnings, Read, sources.Environment));
         var config = new ConfigBuilder(settings, file, sources.StateDirectory, filters.Load, sources.Paths).Build();
         new ReferenceValidator(settings, config, errors, warnings).Check(sources);
         new PermissionValidator(settings, config, errors, warnings).Check(sources.Accounts);
@@ -40,8 +42,8 @@ public static class ConfigLoader
         new PlatformValidator(settings, config, errors).Check();
         new OverlapValidator(config, sources.Paths, errors, warnings).Check();
         var ordered = errors.OrderBy(error => error.Place.Kind).ThenBy(error => error.Place.Line).ThenBy(error => error.Place.Column).ToArray();
-        config = config with { IsPrivileged = sources.IsPrivileged, UnreachableIncludes = filters.Unreachable };
-        return new ConfigResult(ordered.Length == 0 ? config : null, ordered, warnings);
+        config = config with { IsPrivileged = sources.IsPrivileged, UnreachableIncludes = filters.Unreachable, Inputs = new ConfigInputs(text, filterFiles) };
+        return new ConfigResult(ordered.Length == 0 ? config : null, ordered, warnings) { Inputs = config.Inputs };
     }
 
     /// <summary>Whether a file looks like a configuration, and not like one that was encrypted or emptied.</summary>

@@ -28,9 +28,11 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     public static readonly TimeSpan Hold = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
+    private readonly Lock _loading = new();
     private volatile bool _isHolding;
     private TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HoldfastConfig? _next;
+    private ConfigInputs? _tried = first.Inputs;
     private string? _problem;
     private bool _lacksFile = !file.Exists;
 
@@ -47,7 +49,10 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     }
 
     /// <summary>Counts the runs under way.</summary>
-    public Func<int> UnderWay { private get; set; } = () => 0;
+    public Func<int> UnderWay { get; set; } = () => 0;
+
+    /// <summary>Told the result of each loading that nobody has asked for.</summary>
+    public Action<ReloadResult> Followed { private get; set; } = _ => { };
 
     /// <summary>Why no run can be started now; null when one can.</summary>
     public string? Refusal => !_isHolding ? null : $"a new configuration takes effect {After(UnderWay())}; try again after that";
@@ -58,7 +63,8 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     /// <summary>Whether the daemon has no configuration yet, and is about to get one. Loads a file that has appeared.</summary>
     public bool IsGettingFirst()
     {
-        lock (_gate) return _lacksFile && (IsPending || (file.Exists && Reload().Config.Config is not null));
+        if (!_lacksFile) return false;
+        lock (_loading) lock (_gate) return _lacksFile && (IsPending || (file.Exists && Reload().Config.Config is not null));
     }
 
     /// <summary>Whether the file is in effect.</summary>
@@ -66,10 +72,13 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     {
         get
         {
+            var text = file.TryRead(file.Path) is { } bytes ? TextDecoder.Decode(bytes).Text : null;
             lock (_gate)
             {
                 if (_problem is not null) return new ConfigurationStatus { State = "failed", Message = _problem };
                 if (_next is not null) return new ConfigurationStatus { State = "after-runs", Message = $"A new configuration takes effect {After(UnderWay())}" };
+                if (!_lacksFile && text is not null && Current.Inputs is { } loaded && loaded.Text != text)
+                    return new ConfigurationStatus { State = "edited", Message = $"{file.Path} was edited, and is not in effect yet" };
                 return file.Exists || Current.Stores.Count > 0 ? new ConfigurationStatus { State = "applied" }
                     : new ConfigurationStatus { State = "none", Message = $"No jobs yet: create {file.Path} in the dashboard or with 'holdfast init'" };
             }
@@ -82,9 +91,29 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     /// <summary>Loads the file. Without errors it replaces the current configuration as soon as nothing is under way.</summary>
     public ReloadResult Reload()
     {
-        var result = file.Load();
+        lock (_loading) return Take(file.Load());
+    }
+
+    /// <summary>
+    /// Loads the configuration again if a file with its filters was edited, because other programs read theirs for each run.
+    /// Edits of the configuration file itself still wait for a reload.
+    /// </summary>
+    /// <returns>The new configuration, if it differs from the one in effect only in such files.</returns>
+    public HoldfastConfig? FollowFilters()
+    {
+        lock (_loading)
+        {
+            if (_tried is { } tried && tried.HasOtherFilters(file.TryRead) && (_next ?? Current).Inputs is { } loaded)
+                Followed(Take(file.Check(loaded.Text)));
+        }
+        lock (_gate) return _next is not null && _next.Inputs?.Text == Current.Inputs?.Text ? _next : null;
+    }
+
+    private ReloadResult Take(ConfigResult result)
+    {
         lock (_gate)
         {
+            _tried = result.Inputs ?? _tried;
             _problem = result.Config is null ? $"{result.Errors[0]}; the previous configuration stays in effect" : null;
             if (result.Config is null) return new ReloadResult(result, 0);
             _next = result.Config;

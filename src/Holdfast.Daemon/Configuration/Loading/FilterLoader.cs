@@ -3,9 +3,10 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Configuration.Loading;
 
 /// <summary>Reads the filters of a job: its own rules first, then those of its files.</summary>
-internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> warnings, Func<string, string, Origin, byte[]?> read, PatternPaths paths)
+internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> warnings, Func<string, string, Origin, byte[]?> read, PatternPaths paths, ExcludeFiles excludeFiles)
 {
     private readonly List<(FilterRule Rule, Origin Place, string Field)> _meant = [];
+    private readonly List<(string Pattern, Origin Place, string Field)> _deep = [];
     private IReadOnlyList<(string Name, string? Root)> _sources = [];
 
     /// <summary>Warnings about include rules without effect: what they name is not copied.</summary>
@@ -21,6 +22,7 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         {
             if (read((string)item.Value, filters.At + "filter-from", item.Origin) is { } bytes) rules.AddRange(Lines((string)item.Value, bytes, filters.At + "filter-from", filters.Root));
         }
+        rules.AddRange(excludeFiles.Load(filters));
         foreach (var item in filters.Included)
         {
             // A pattern that names a directory includes everything in it.
@@ -33,6 +35,7 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         if (rules.Count > 0) rules.InsertRange(0, _sources.Select(source => FilterRule.Parse($"+ /{source.Name}/", "from")));
         var set = rules.Count == 0 ? FilterSet.Empty : new FilterSet(rules);
         CheckIncludes(set);
+        CheckDepths(set);
         return set;
     }
 
@@ -54,6 +57,18 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
             warnings.Add(warning);
         }
         _meant.Clear();
+    }
+
+    // git, restic and borg let a/**/b match a/b, and rsync does not.
+    private void CheckDepths(FilterSet set)
+    {
+        foreach (var (text, place, field) in _deep)
+        {
+            var shallow = text.Replace("/**/", "/", StringComparison.Ordinal);
+            if (set.Rules.Any(rule => rule.Text.TrimStart('+', '-', ' ') == shallow)) continue;
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(text)}'", $"a rule for '{Shorten.Text(shallow)}' too", "'/**/' stands for at least one directory here; 'exclude-file' reads patterns as restic does"));
+        }
+        _deep.Clear();
     }
 
     /// <summary>The rule as it was written, and the one that was meant if that is another one.</summary>
@@ -81,21 +96,28 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a path with one meaning", $"it applies to the source {name}, and not to that directory of the machine; write /{system}{pattern} for that, or the full path in the source"));
         if (_sources.Count > 0 && ForSources(pattern, rules[0].IsInclude) is { Count: > 0 } each)
         {
-            var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && paths.Exists(pattern, source.Root)).Select(source => $"/{source.Name}{pattern}").ToList();
+            var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && (PatternPaths.IsOfMachine(pattern) || paths.Exists(pattern, source.Root))).Select(source => $"/{source.Name}{pattern}").ToList();
             if (hit.Count > 1 || (hit.Count == 1 && PatternPaths.IsOfMachine(pattern) && _sources.All(source => source.Root != "/")))
                 warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a path in one source", $"it leaves out {string.Join(" and ", hit)}; write those that you mean"));
+            NoteDepth(each[^1]);
             return each.ConvertAll(one => FilterRule.Parse(sign + one, place.ToString()));
         }
         var meant = paths.FromRoot(pattern, root);
-        if (!rules[0].IsInclude && root is { Length: > 1 } && PatternPaths.IsOfMachine(pattern) && paths.Exists(pattern, root))
+        if (!rules[0].IsInclude && root is { Length: > 1 } && PatternPaths.IsOfMachine(pattern))
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store", $"it leaves out {root}{pattern}, and not that directory of the machine; remove it, or write .{pattern} if you mean that"));
         if (paths.MatchesNothing(meant, root)) warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store, such as /private", "it matches nothing"));
         else
         {
             if (meant != pattern) rules.Add(FilterRule.Parse(sign + meant, place.ToString()));
             _meant.Add((rules[^1], place, field));
+            NoteDepth(meant);
         }
         return rules;
+
+        void NoteDepth(string deep)
+        {
+            if (!rules[0].IsInclude && deep.Contains("/**/", StringComparison.Ordinal) && !deep.EndsWith("/**/", StringComparison.Ordinal)) _deep.Add((deep, place, field));
+        }
     }
 
     // A pattern from the top applies to each source as it would to that source alone, unless it begins with the name of one.

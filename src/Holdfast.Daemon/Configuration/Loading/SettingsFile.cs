@@ -50,6 +50,9 @@ internal sealed class SettingsFile(ConfigSources sources)
     /// <summary>Loads a text in the place of the file.</summary>
     public ConfigResult Check(string text) => ConfigLoader.Load(sources with { Text = text });
 
+    /// <summary>Reads a file as loading does; null if that would report an error.</summary>
+    public byte[]? TryRead(string path) => ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, "", Origin.Default, []);
+
     /// <summary>Compares what the caller of a command configured with the configuration in effect.</summary>
     public CallerSettings CallerSettings(HoldfastConfig current) => new(sources, current);
 

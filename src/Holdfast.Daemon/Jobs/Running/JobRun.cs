@@ -49,6 +49,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         var checks = new CheckFindings(services.State);
         order = order with
         {
+            Job = order.Approved is null ? WithEditedFilters(services, order.Job) : order.Job,
             Scope = await checks.WithDamageAsync(scope, order.Job.Name, order.Destination, cancellation),
         };
         var run = await (services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync());
@@ -76,6 +77,16 @@ internal sealed class JobRun(RunServices services, RunOrder order)
 
         Task<RunRecord> StartAsync() => new JobRun(services, order).ReportAsync(cancellation);
     }
+
+    // The daemon as a whole takes them up only when its runs have ended.
+    private static JobConfig WithEditedFilters(RunServices services, JobConfig job) =>
+        job.Filters == services.Config.FindJob(job.Name)?.Filters
+        && services.Options.FindEdited()?.FindJob(job.Name) is { } edited
+            ? job with
+            {
+                Filters = edited.Filters,
+            }
+            : job;
 
     /// <summary>Shows the progress of the run, and records that it is running.</summary>
     public ValueTask BeginAsync(CancellationToken cancellation)

@@ -54,6 +54,9 @@ internal sealed record RunnerOptions
     /// <summary>Returns what does the work of a kind of job.</summary>
     public Func<JobKind, IJobKind> Kinds { get; init; } = _ => new SyncJob();
 
+    /// <summary>Returns the configuration with filters that were edited since it was loaded; null if none were.</summary>
+    public Func<HoldfastConfig?> FindEdited { get; init; } = () => null;
+
     /// <summary>Calls hooks before and after runs.</summary>
     public HookRunner? Hooks { get; init; }
 

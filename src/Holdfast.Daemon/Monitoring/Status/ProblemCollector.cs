@@ -125,6 +125,8 @@ internal sealed class ProblemCollector(
             yield return OfConfiguration(Severity.Error, error, "correct the file, then run: holdfast config reload");
         else if (daemon?.Configuration is { State: "after-runs", Message: { } delay })
             yield return OfConfiguration(Severity.Info, delay, "wait, or cancel the runs");
+        else if (daemon?.Configuration is { State: "edited", Message: { } edit })
+            yield return OfConfiguration(Severity.Info, edit, "holdfast config reload");
         else if (config.Jobs.Count == 0 && config.Stores.Any(store => store.Share is not null))
             yield return OfConfiguration(
                 Severity.Info,

@@ -30,8 +30,8 @@ public sealed class ConfigSchemaTests
     [Fact]
     public void Every_word_is_declared_once_and_read_into_the_record_of_its_section()
     {
-        // The kind chooses the record, these four become the filters of a job, and kinds of stores read their own options.
-        string[] others = ["kind", "filters", "filter-from", "exclude", "include", .. StoreCatalog.Kinds.SelectMany(kind => kind.Options).Select(option => option.Name)];
+        // The kind chooses the record, these five become the filters of a job, and kinds of stores read their own options.
+        string[] others = ["kind", "filters", "filter-from", "exclude", "exclude-file", "include", .. StoreCatalog.Kinds.SelectMany(kind => kind.Options).Select(option => option.Name)];
         Assert.All(All(ConfigFields.Top), field => Assert.True(field.Apply is not null || others.Contains(field.Key), field.Key));
         FieldTable[] tables = [ConfigFields.Top, .. All(ConfigFields.Top).Select(field => (field.Shape as SectionShape)?.Fields ?? (field.Shape as SectionsShape)?.Fields).OfType<FieldTable>()];
         Assert.All(tables, table => Assert.Distinct(table.Fields.Select(field => field.Key)));

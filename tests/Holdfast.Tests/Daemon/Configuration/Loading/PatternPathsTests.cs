@@ -81,6 +81,31 @@ public sealed class PatternPathsTests
         Assert.Equal(warns, result.Warnings.Any(one => one.ToString().Contains("it leaves out", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void So_it_is_while_the_source_has_no_such_directory()
+    {
+        var result = Reading.Load("""
+            stores: { data: { kind: local, path: /srv/data }, b: { kind: memory } }
+            jobs: { m: { kind: backup, from: data, to: b, exclude: [/media] } }
+            """, paths: new FakePaths().Absent("/srv/data/media"));
+
+        Assert.Contains("it leaves out /srv/data/media", Assert.Single(result.Warnings).ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("'www/**/.env'", true)]
+    [InlineData("'www/**/.env', www/.env", false)]
+    [InlineData("'**/.env', 'www/**'", false)]
+    public void Two_stars_that_git_would_let_match_no_directory_are_a_warning(string patterns, bool warns)
+    {
+        var result = Reading.Load($$"""
+            stores: { data: { kind: local, path: /srv/data }, b: { kind: memory } }
+            jobs: { m: { kind: backup, from: data, to: b, exclude: [{{patterns}}] } }
+            """);
+
+        Assert.Equal(warns, result.Warnings.Any(one => one.ToString().Contains("a rule for 'www/.env' too", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData("/", "/media", true, null)]
     [InlineData("/", "/srv/data/media", false, null)]

@@ -1,0 +1,102 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// A pattern of restic's <c>--exclude</c>, as filter rules. restic compares its parts with consecutive names of the
+/// full path, from the root of the machine if it begins with a slash. <c>**</c> stands for any number of names.
+/// </summary>
+public sealed partial class ResticPattern
+{
+    private const string AnyNames = "**";
+    private readonly string[] _parts;
+
+    private ResticPattern(bool isNegated, string[] parts) => (IsNegated, _parts) = (isNegated, parts);
+
+    /// <summary>Whether it includes what earlier patterns exclude.</summary>
+    public bool IsNegated { get; }
+
+    /// <summary>Reads a pattern whose variables are expanded.</summary>
+    /// <exception cref="FormatException">No rules have its meaning; the message says why.</exception>
+    public static ResticPattern Parse(string text)
+    {
+        var path = text is ['!', .. var rest] ? rest : text;
+        List<string> parts = path.StartsWith('/') ? [] : [AnyNames];
+        foreach (var name in path.Split('/').Where(name => name is not ("" or ".")))
+        {
+            if (name == ".." && parts is [.., not (AnyNames or "..")])
+                parts.RemoveAt(parts.Count - 1);
+            else if (name != AnyNames || parts is not [.., AnyNames])
+                parts.Add(name == AnyNames ? name : Token().Replace(name, Translate));
+        }
+        if (parts is [AnyNames] && !path.Contains(AnyNames, StringComparison.Ordinal))
+            throw new FormatException("it names nothing");
+        // What is below a match is matched too.
+        if (parts is [.., AnyNames])
+            parts.RemoveAt(parts.Count - 1);
+        return new ResticPattern(path != text, [.. parts]);
+    }
+
+    /// <summary>Whether it matches a directory of the machine, or one above it.</summary>
+    public bool Covers(string directory) => MatchedBy(directory).Contains(_parts.Length);
+
+    /// <summary>The rules for a source. None excludes the source itself.</summary>
+    /// <param name="place">Where the source is in the tree of its job.</param>
+    /// <param name="directory">Its directory on the machine.</param>
+    /// <exception cref="FormatException">It has too many <c>**</c>.</exception>
+    public IEnumerable<string> RulesFor(TreePath place, string directory)
+    {
+        var top = place.IsRoot ? "/" : $"/{place}/";
+        if (IsNegated && Covers(directory))
+            return [$"+ {top}**"];
+        var patterns = _parts is [AnyNames, var name]
+            ? [name]
+            : MatchedBy(directory)
+                .Where(matched => matched < _parts.Length)
+                .SelectMany(matched => FilterRule.WithNoDirectories(top + string.Join('/', _parts[matched..])))
+                .Distinct();
+        return patterns.SelectMany<string, string>(one =>
+            IsNegated ? [$"+ {Plain(one)}", $"+ {one}/**"] : [$"- {Plain(one)}"]
+        );
+    }
+
+    // The numbers of parts that the names of a directory can match.
+    private SortedSet<int> MatchedBy(string directory)
+    {
+        var matched = Skipping([0]);
+        foreach (var name in directory.Split('/', StringSplitOptions.RemoveEmptyEntries))
+            matched = Skipping(matched.SelectMany(at => After(at, name)));
+        return matched;
+
+        SortedSet<int> Skipping(IEnumerable<int> some) =>
+            [.. some.SelectMany<int, int>(at => _parts.AsSpan(at) is [AnyNames, ..] ? [at, at + 1] : [at])];
+
+        int[] After(int at, string name) =>
+            _parts.AsSpan(at) is [] or [AnyNames, ..] ? [at]
+            : FilterRule.ParsePattern($"- {Plain(_parts[at])}", "").Matches(Encoding.UTF8.GetBytes(name), true)
+                ? [at + 1]
+            : [];
+    }
+
+    // In a rule, two stars match slashes, '!' negates a set, and sets are of bytes.
+    private static string Translate(Match token) =>
+        token.Value switch
+        {
+            ['*', ..] => "*",
+            ['['] => throw new FormatException(@"'[' is not closed; write '\[' for the character itself"),
+            ['[', ..] when !Ascii.IsValid(token.Value) => throw new FormatException(
+                "a set can have only ASCII characters; write one pattern for each of the others"
+            ),
+            ['[', '!', .. var set] => $@"[\!{set}",
+            var other => other,
+        };
+
+    // Rules without wildcards have no escapes.
+    private static string Plain(string pattern) =>
+        pattern.AsSpan().ContainsAny("*?[") ? pattern : Token().Replace(pattern, escape => escape.Value[1..]);
+
+    [GeneratedRegex(@"\\.|\*+|\[(\\.|[^\]\\])+\]|\[")]
+    private static partial Regex Token();
+}

@@ -1,0 +1,114 @@
+using System.Text.Json;
+using Holdfast.Contracts;
+using Holdfast.Tests.Cli;
+
+namespace Holdfast.Tests.Adapters.Restic;
+
+/// <summary>A job with <c>exclude-file</c> saves what restic saves with that file.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class ExcludeFileTests : IDisposable
+{
+    private static readonly string[] Files =
+    [
+        "www/.env",
+        "www/a/.env",
+        "www/a/b/.env",
+        "www/index",
+        "media/film",
+        "a/media/song",
+        "a/data/b/x.tmp",
+        "a/b",
+        "b/x.tmp",
+        "b/keep/y.tmp",
+        "b/!x",
+        "$cash/x",
+        "star*/x",
+    ];
+
+    private readonly RepositoryFixture _repository = new("exclude-file: patterns");
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Theory]
+    [InlineData("TOP/data/www/**/.env\n/media\n  # film\n", false)]
+    [InlineData("*.tmp\n!TOP/data/b/keep\r\nmedia/\n", false)]
+    [InlineData("data/b\n$$cash\nstar\\*\n./www/../a/b/\n", false)]
+    [InlineData("TOP/[c-e]a?a/*\n!**/www\nwww/**/a/**\n", false)]
+    [InlineData("**/a/**/b\nw**x\n[!y]x\n\\media\n", false)]
+    [InlineData("TOP/*/www/**/.env\ndata/b\n*.tmp\n!keep\n/media\ntwo/film\n", true)]
+    public async Task Both_programs_save_the_same_files(string patterns, bool isList)
+    {
+        foreach (var file in Files)
+        {
+            Stage.Write($"data/{file}", "content");
+            Stage.Write($"two/{file}", "content");
+        }
+        Stage.Write("patterns", patterns.Replace("TOP/", Stage.Place("data")[..^4], StringComparison.Ordinal));
+        if (isList)
+            Stage.Write("holdfast.yaml", Stage.Read("holdfast.yaml").Replace("from: data", "from: [data, two]"));
+        string[] sources = isList ? [Stage.Place("data"), Stage.Place("two")] : [Stage.Place("data")];
+
+        await _repository.RunAsync("run");
+        var own = await ListLatestAsync();
+        await _repository.CurrentResticAsync(["backup", "--exclude-file", "patterns", .. sources]);
+
+        Assert.Equal(await ListLatestAsync(), own);
+        Assert.InRange(own.Length, 1, (sources.Length * Files.Length) - 1);
+    }
+
+    [Theory]
+    [InlineData("$NO_SUCH_VARIABLE/cache", "patterns:2:1", "the variable NO_SUCH_VARIABLE is not set")]
+    [InlineData("[ab", "patterns:2:1", "is not closed")]
+    [InlineData("./", "patterns:2:1", "it names nothing")]
+    public async Task A_pattern_without_a_meaning_is_an_error(string pattern, string place, string cause)
+    {
+        Stage.Write("patterns", $"*.tmp\n{pattern}\n");
+
+        var told = await Stage.RunAsync(ExitCode.Usage, "run");
+
+        Assert.Contains(place, told, StringComparison.Ordinal);
+        Assert.Contains(cause, told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data", true)]
+    [InlineData("data\n!data", false)]
+    public async Task A_source_that_a_pattern_matches_is_saved(string patterns, bool warns)
+    {
+        Stage.Write("patterns", patterns);
+        Stage.Write("data/file", "content");
+
+        var told = await _repository.RunAsync("config", "validate") + await _repository.RunAsync("run");
+
+        Assert.Equal(warns, told.Contains("saved all the same", StringComparison.Ordinal));
+        await _repository.AssertSavedAsync();
+    }
+
+    [Theory]
+    [InlineData("exclude-file: patterns", false)]
+    [InlineData("exclude: ['www/**/.env']", true)]
+    public async Task The_first_run_names_a_pattern_of_restic_unless_the_job_has_its_meaning(string job, bool isNamed)
+    {
+        _repository.Configure(job);
+        Stage.Write("patterns", "www/**/.env");
+        Stage.Write("data/www/index", "content");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", "--exclude", "www/**/.env", "--exclude", "/mnt", Stage.Place("data"));
+
+        var told = await _repository.RunAsync("run");
+
+        Assert.Equal(isNamed, told.Contains("restic has left out www/**/.env;", StringComparison.Ordinal));
+    }
+
+    private async Task<string[]> ListLatestAsync() =>
+        [
+            .. (await _repository.ResticAsync("ls", "--json", "latest"))
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => JsonElement.Parse(line))
+                .Where(node => node.TryGetProperty("type", out var type) && type.GetString() == "file")
+                .Select(node => node.GetProperty("path").GetString()!),
+        ];
+}
