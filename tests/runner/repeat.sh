@@ -8,7 +8,7 @@
 # More failures than this are no accident: they are not repeated.
 most_repeated=25
 # Repetitions end this many seconds after the start of the script, and take no longer than the second number.
-case $mode in long) repeat_until=360000 repeat_limit=7200 ;; *) repeat_until=4800 repeat_limit=900 ;; esac
+case $mode in long) repeat_until=360000 repeat_limit=7200 ;; *) repeat_until=5250 repeat_limit=900 ;; esac
 
 failed_suites=() failed_scripts=() unstable=() failures=()
 
@@ -39,7 +39,7 @@ test_ids() {
 # What an xunit runner said of one failure.
 failure_output() {
     LC_ALL=C awk -v wanted="$2" "$key_function"'
-        / \[(FAIL|SKIP)\]$|^    \[Test .* Failure \(|^  (Finished|Starting|Discover)|^===/ {
+        / \[(FAIL|SKIP|PASS)\]$|^    \[Test .* Failure \(|^  (Finished|Starting|Discover)|^===/ {
             name = $0; sub(/ \[FAIL\]$/, "", name); sub(/^    \[Test Class Cleanup Failure \(/, "", name); sub(/\)\] .*/, "", name)
             shown = key(name) == wanted
         }

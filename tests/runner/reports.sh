@@ -38,7 +38,7 @@ take_suite() {
     if [ "$bad" -gt 0 ]; then
         failed_suites+=("$name")
         # Blocks of failures alone: from a line with [FAIL] to the next line of another block.
-        awk '/ \[FAIL\]$/ { show = 1 } / \[SKIP\]$/ || /^  (Finished|Starting|Discover)/ || /^===/ { show = 0 } show' "$log" |
+        awk '/ \[FAIL\]$/ { show = 1 } / \[(SKIP|PASS)\]$/ || /^  (Finished|Starting|Discover)/ || /^===/ { show = 0 } show' "$log" |
             head -400 | cut -c "-$longest_line"
     fi
     awk '/ \[SKIP\]$/ { getline; sub(/^ +/, ""); reasons[$0]++ } END { for (r in reasons) print "  " reasons[r] " skipped: " r }' "$log"
