@@ -46,7 +46,7 @@ public sealed class CheckpointTests : IDisposable
     public async Task A_cancelled_first_backup_does_not_displace_what_restic_has_saved_of_a_part()
     {
         _lab.Stage.Write("data/part/file", "saved");
-        await _lab.ResticAsync("init");
+        _lab.Create();
         await _lab.ResticAsync("backup", _lab.Place("data/part"));
 
         await SaveAsync(_stop.Cancel);
@@ -86,7 +86,7 @@ public sealed class CheckpointTests : IDisposable
     [Fact]
     public async Task A_replaced_checkpoint_is_no_reason_to_prune()
     {
-        await _lab.ResticAsync("init");
+        _lab.Create();
         var id = _lab.Add("data", [1, 2, 3]);
         var stray = Assert.Single(_lab.Files("data"));
         File.SetLastWriteTimeUtc(stray, DateTime.UtcNow.AddDays(-30));

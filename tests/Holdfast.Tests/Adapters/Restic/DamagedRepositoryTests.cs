@@ -53,7 +53,7 @@ public sealed class DamagedRepositoryTests : IDisposable
     {
         _repository.WriteNoise("large", 3 << 20);
         Stage.Write("data/private", "secret");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", $"--exclude={(isApproved ? "private" : "none")}", Stage.Place("data"));
         RepositoryFixture.Damage(_repository.Files("data")[0], offset: 1 << 20);
         Stage.Time.Advance(TimeSpan.FromMinutes(1));

@@ -21,7 +21,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData(true, true)]
     public async Task Each_end_of_a_comparison_is_the_last_snapshot_that_has_the_path(bool hasRun, bool isBare)
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2023-01-01", "data");
         await BackUpAsync("2024-01-01", "data", "two");
         File.Delete(Stage.Place("data/gone"));
@@ -47,7 +47,7 @@ public sealed class EarlierHistoryTests : IDisposable
     public async Task The_first_run_asks_if_one_source_of_its_list_has_become_empty()
     {
         _repository.Configure("", jobs: "all: { kind: backup, from: [data, two], to: one }");
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data", "two");
         File.Delete(Stage.Place("two/other"));
 
@@ -83,7 +83,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_of_a_whole_backup_fails_if_restic_has_a_path_that_no_job_has()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data", "two");
         Assert.Contains(
             $"also saved {Stage.Place("two")};",
@@ -112,7 +112,7 @@ public sealed class EarlierHistoryTests : IDisposable
         Stage.Write("real/f", "stays");
         Directory.Delete(Stage.Place("data"), recursive: true);
         File.CreateSymbolicLink(Stage.Place("data"), "real");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await BackUpAsync("2025-01-01", "data");
         await _repository.RunAsync("run", "backup");
 
@@ -126,7 +126,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_path_that_restic_could_not_record_is_not_restored_to_another_place()
     {
-        await _repository.ResticAsync("init");
+        _repository.Create();
         var script =
             "d=$(printf 'caf\\351'); mkdir $d; echo saved > $d/f; \"$0\" -q -r one -p password --no-cache backup \"$PWD/$d\"; rm -r $d";
         var start = new ProcessStartInfo("/bin/sh", ["-ec", script, Holdfast.TestKit.Programs.Debian("restic")])
@@ -153,7 +153,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_from_restic_says_that_it_has_not_searched_another_host_name()
     {
-        await _repository.ResticAsync("init");
+        _repository.Create();
         Stage.Write("data/f", "january");
         await BackUpAsync("2025-01-01", "data");
         Stage.Write("data/f", "october");
@@ -173,7 +173,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData("restore", "data:.", "--everything", "--to", "./back")]
     public async Task What_only_another_host_name_has_is_not_missed_silently(params string[] command)
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "--time", "2025-10-01 00:00:00", "--host", "old", Stage.Place("data"));
         File.Delete(Stage.Place("data/gone"));
         await _repository.RunAsync("run", "backup");
@@ -185,7 +185,9 @@ public sealed class EarlierHistoryTests : IDisposable
     public async Task A_password_of_any_bytes_opens_what_restic_has_saved_with_it()
     {
         File.WriteAllBytes(Stage.Place("password"), [(byte)' ', 0, 0xff, 0x80, (byte)'\r', 0xc3, (byte)'\n']);
-        await BeginAsync();
+        Stage.Write("data/kept", "kept");
+        Stage.Write("data/gone", "gone");
+        await _repository.ResticAsync("init");
         await BackUpAsync("2025-01-01", "data");
 
         await _repository.RunAsync("restore", "--backup", "./one", "--password-file", "password", "--to", "./back");
@@ -196,7 +198,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_backup_to_a_place_with_other_files_adds_no_job()
     {
-        await BeginAsync();
+        Begin();
         var before = File.ReadAllText(Stage.Place("holdfast.yaml"));
         Stage.Write("taken/file", "of something else");
 
@@ -227,7 +229,7 @@ public sealed class EarlierHistoryTests : IDisposable
     )
     {
         _repository.Configure("keep: { days: 1 }");
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         Stage.Write("data/gone", "the final version");
         await Stage.DayAsync();
@@ -254,7 +256,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task An_empty_last_snapshot_of_restic_is_taken_for_a_missing_disk()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         File.Delete(Stage.Place("data/kept"));
         File.Delete(Stage.Place("data/gone"));
@@ -285,7 +287,7 @@ public sealed class EarlierHistoryTests : IDisposable
         string value
     )
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data", "two");
         File.Delete(Stage.Place("data/kept"));
         File.Delete(Stage.Place("data/gone"));
@@ -317,7 +319,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_by_time_names_a_nearer_snapshot_of_the_entries_of_its_directory()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         Stage.Write("data/kept", "changed in June");
         await BackUpAsync("2025-06-01", "data/kept", "data/gone");
@@ -332,7 +334,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_first_run_names_what_restic_has_left_out_of_a_directory_above()
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "--exclude", "one", "--exclude", "keys", Stage.Place(""));
 
         Assert.Contains(
@@ -345,7 +347,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_first_run_names_what_restic_has_left_out()
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "--exclude", "keys", Stage.Place("data"));
 
         Assert.Contains(
@@ -359,7 +361,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_says_that_its_files_are_those_of_another_machine()
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "--host", "web", Stage.Place("data"));
 
         var told = await _repository.RunAsync("restore", "data:.", "--at", "last", "--to", "./back");
@@ -373,7 +375,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData(".", "--backup", "./one", "--password-file", "password")]
     public async Task A_restore_of_everything_has_what_was_deleted_before_the_first_run(params string[] path)
     {
-        await BeginAsync();
+        Begin();
         Stage.Write("data/name/inner", "in a former directory");
         Stage.Write("data/later", "deleted after the last snapshot of restic");
         await BackUpAsync("2024-01-01", "data");
@@ -403,7 +405,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_of_everything_fails_if_only_a_snapshot_of_other_paths_has_a_file()
     {
-        await BeginAsync();
+        Begin();
         Stage.Write(@"data/mnt-my\x2ddisk.mount", "a name that messages escape");
         await BackUpAsync("2025-01-01", "data", "two");
         await _repository.RunAsync("run", "backup");
@@ -421,7 +423,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData(true)]
     public async Task Of_two_repositories_the_one_with_the_later_snapshot_is_read(bool hasRun)
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("init", "--repo", Stage.Place("second"));
         await BackUpAsync("2024-01-01", "data");
         Stage.Write("data/kept", "later");
@@ -455,7 +457,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_command_backup_adds_a_job_for_a_directory_that_restic_has_saved()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         Stage.Write("holdfast.yaml", "");
         string[] command = ["backup", Stage.Place("data"), Stage.Place("one")];
@@ -482,7 +484,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData("--host", "former-name")]
     public async Task Before_the_first_run_a_file_comes_from_restic_and_not_from_its_source(params string[] options)
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync(["backup", .. options, Stage.Place("data")]);
         Stage.Write("data/kept", "damaged");
 
@@ -494,7 +496,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_file_that_only_restic_has_is_restored_without_an_error()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         File.Delete(Stage.Place("data/gone"));
         await _repository.RunAsync("run", "backup");
@@ -509,7 +511,7 @@ public sealed class EarlierHistoryTests : IDisposable
     {
         const string Name = @"data/mnt-my\x2ddisk.mount";
         _repository.Configure("", jobs: "all: { kind: backup, from: [data, two], to: one }");
-        await BeginAsync();
+        Begin();
         Stage.Write(Name, "old");
         await _repository.RunAsync("run", "all");
         Stage.Write(Name, "newer");
@@ -523,7 +525,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_name_that_is_no_text_is_found_in_a_snapshot_of_several_paths()
     {
-        await BeginAsync();
+        Begin();
         using (var shell = Process.Start("sh", ["-c", @"printf old > ""$0/$(printf 'caf\351')""", Stage.Place("data")]))
             await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
         await BackUpAsync("2025-01-01", "data", "two");
@@ -538,7 +540,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_later_content_with_the_same_size_and_time_is_not_passed_over()
     {
-        await BeginAsync();
+        Begin();
         var time = File.GetLastWriteTimeUtc(Stage.Place("data/kept")).Date;
         File.SetLastWriteTimeUtc(Stage.Place("data/kept"), time);
         await _repository.RunAsync("run", "backup");
@@ -555,7 +557,7 @@ public sealed class EarlierHistoryTests : IDisposable
     public async Task A_working_directory_with_only_an_entry_of_its_own_name_is_known_by_later_snapshots()
     {
         Stage.Write("data/data/main.c", "first");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = "data";
         await _repository.ResticAsync("backup", "--time", "2024-01-01 00:00:00", ".");
         Stage.Write("data/README", "later");
@@ -571,7 +573,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [InlineData("home")]
     public async Task A_link_above_a_saved_path_is_followed_in_place(string path)
     {
-        await BeginAsync();
+        Begin();
         Stage.Write("disk/ada/notes", "good");
         File.CreateSymbolicLink(Stage.Place("home"), "disk");
         await BackUpAsync("2025-01-01", "home/ada", "two");
@@ -598,7 +600,7 @@ public sealed class EarlierHistoryTests : IDisposable
     {
         const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         const UnixFileMode Open = Own | UnixFileMode.OtherExecute | UnixFileMode.OtherRead;
-        await BeginAsync();
+        Begin();
         Stage.Write("home/ada/notes", "private");
         File.SetUnixFileMode(Stage.Place(""), Open);
         File.SetUnixFileMode(Stage.Place("home"), Own);
@@ -615,7 +617,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_later_version_of_a_deleted_file_is_named_if_the_same_paths_were_once_relative()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data", "two");
         Stage.Write("data/gone", "later work");
         await _repository.ResticAsync("backup", "--time", "2025-02-01 00:00:00", "data", "two");
@@ -632,7 +634,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_restore_in_place_says_how_it_reads_a_path_that_has_two_meanings()
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "data");
         string[] restore = ["restore", "--backup", "./one", "--password-file", "password", "--in-place"];
 
@@ -647,7 +649,7 @@ public sealed class EarlierHistoryTests : IDisposable
         _repository.Configure("", jobs: "other: { kind: backup, from: two, to: one }");
         Stage.Write("data/work/f", "secret");
         Stage.Write("two/work/f", "precious");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         foreach (var (here, other, day) in new[] { ("data", "two", "2025-01-01"), ("two", "data", "2025-02-01") })
         {
             _repository.ResticDirectory = here;
@@ -672,7 +674,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_directory_whose_parts_were_saved_one_by_one_names_them()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         await BackUpAsync("2025-01-02", "two");
         string[] restore = ["restore", "--backup", "./one", "--password-file", "password", "--to", "./back"];
@@ -701,7 +703,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_first_run_names_what_restic_has_saved_and_the_job_excludes()
     {
-        await BeginAsync();
+        Begin();
         Stage.Write("data/media/upload", "saved by restic");
         await BackUpAsync("2025-01-01", "data");
         _repository.Configure("exclude: [/media, /proc]");
@@ -716,7 +718,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_unknown_mode_of_a_working_directory_closes_no_deleted_file()
     {
-        await BeginAsync();
+        Begin();
         Stage.Write("data/team/notes", "shared");
         File.SetUnixFileMode(Stage.Place("data/team/notes"), (UnixFileMode)0b110_110_100);
         File.SetUnixFileMode(Stage.Place("data"), (UnixFileMode)0b111_101_101);
@@ -734,7 +736,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_directory_that_only_restic_saves_is_named_by_the_first_run_and_by_a_restore_in_place()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         await BackUpAsync("2025-01-01", "two");
 
@@ -760,7 +762,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task The_first_run_names_only_the_patterns_of_restic_that_the_job_lacks()
     {
-        await BeginAsync();
+        Begin();
         await _repository.ResticAsync("backup", "--exclude", "cache", "--exclude", "*.tmp", Stage.Place("data"));
         _repository.Configure("exclude: [cache]");
 
@@ -770,7 +772,7 @@ public sealed class EarlierHistoryTests : IDisposable
     [Fact]
     public async Task A_time_whose_snapshot_has_expired_names_the_one_that_restic_made_before()
     {
-        await BeginAsync();
+        Begin();
         await BackUpAsync("2025-01-01", "data");
         _repository.Configure("keep: { last: 1 }");
         var wanted = Stage.Time.GetUtcNow().AddHours(1).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
@@ -787,7 +789,7 @@ public sealed class EarlierHistoryTests : IDisposable
 
     private async Task EmptySavedDirectoryAsync(bool isOther)
     {
-        await BeginAsync();
+        Begin();
         Stage.Write("data/disk/photo", "on the disk");
         await BackUpAsync("2025-01-01", "data");
         if (isOther)
@@ -797,12 +799,12 @@ public sealed class EarlierHistoryTests : IDisposable
         Directory.CreateDirectory(Stage.Place("data/disk"));
     }
 
-    private async Task BeginAsync()
+    private void Begin()
     {
         Stage.Write("data/kept", "kept");
         Stage.Write("data/gone", "gone");
         Stage.Write("two/other", "other");
-        await _repository.ResticAsync("init");
+        _repository.Create();
     }
 
     private Task<string> BackUpAsync(string day, params string[] paths) =>

@@ -1,8 +1,5 @@
-using Holdfast.Adapters.Restic;
 using Holdfast.Engine.Model;
-using Holdfast.State.Repositories;
 using Holdfast.TestKit;
-using Holdfast.Tests.Adapters.Stores.Sftp;
 
 namespace Holdfast.Tests.Adapters.Restic;
 
@@ -13,7 +10,7 @@ public sealed class PackPagesTests : IDisposable
     private const int Blobs = 200;
     private const long Stored = (long)BlobSize * Blobs;
 
-    private readonly SftpFixture _nas = new();
+    private readonly MemoryObjects _nas = new();
     private readonly TempDirectory _state = TempDirectory.InMemory();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -30,15 +27,7 @@ public sealed class PackPagesTests : IDisposable
 
     private async Task<long> ReadTwiceAsync(string temporary)
     {
-        var time = TimeProvider.System;
-        await using var server = await _nas.OpenAsync();
-        var (files, id) = (new RepositoryFiles("nas", server, parallel: 4), ObjectId.Of("repository"u8));
-        var opener = new RepositoryOpener(files, [.. "a password of at least 32 characters"u8]);
-        var (key, config) = await opener.CreateAsync(server, id, time.GetUtcNow(), Cancellation);
-        var index = RepositoryIndex.Open(_state.Path, id, mayCreate: true);
-        await using var open = new OpenRepository(
-            new Repository(files, key, config, index, time) { TemporaryDirectory = temporary }
-        );
+        await using var open = _nas.Open(_state.Path, temporary);
         await open.Repository.LoadAsync(Cancellation);
         var (blobs, bytes, random) = (new List<ObjectId>(), new byte[BlobSize], new Random(1));
         while (blobs.Count < Blobs)
@@ -47,13 +36,12 @@ public sealed class PackPagesTests : IDisposable
             blobs.Add(await open.Writer.SaveAsync(isTree: false, bytes, Cancellation));
         }
         await open.Writer.FlushAsync(Cancellation);
-        _nas.Server.Read = 0;
 
         foreach (var blob in blobs.Concat(blobs))
         {
             using var read = await open.Reader.ReadAsync(new Blob(blob, false), null, Cancellation);
             Assert.Equal(blob, ObjectId.Of(read.Bytes.Span));
         }
-        return _nas.Server.Read;
+        return _nas.BytesRead;
     }
 }

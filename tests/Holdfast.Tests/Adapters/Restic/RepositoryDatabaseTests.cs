@@ -113,7 +113,7 @@ public sealed class RepositoryDatabaseTests : IDisposable
         Sql(KeepLog, Create, Insert(1, 100));
         Stage.Write("data/diary", "no database");
         Stage.Write("data/diary-journal", "no log");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2025-01-01 00:00:00", Stage.Place("data"));
         await Stage.DayAsync();
 

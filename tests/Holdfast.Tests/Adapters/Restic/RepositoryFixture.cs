@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Holdfast.Adapters.Restic.Format;
@@ -52,6 +53,17 @@ internal sealed class RepositoryFixture : IDisposable
               {{jobs}}
             """
         );
+
+    /// <summary>Does what <c>restic init</c> does, with a key that does not take each command half a second to open.</summary>
+    public void Create()
+    {
+        var key = new RepositoryKey(RandomNumberGenerator.GetBytes(RepositoryKey.Size));
+        foreach (var folder in (string[])["data", "index", "locks", "snapshots"])
+            Directory.CreateDirectory(Place($"one/{folder}"));
+        Add("keys", PasswordFile.Write(key, Encoding.UTF8.GetBytes(Password), Stage.Time.GetUtcNow()).ToArray());
+        File.WriteAllBytes(Place("one/config"), key.Seal(RepositoryConfig.Create(ObjectId.Of(key.Bytes)).Write().Span));
+        File.SetUnixFileMode(Place("one/config"), UnixFileMode.UserRead);
+    }
 
     public Task<string> RunAsync(params string[] arguments) => Stage.RunAsync(ExitCode.Done, arguments);
 

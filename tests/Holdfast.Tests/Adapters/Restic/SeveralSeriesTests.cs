@@ -180,7 +180,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/f", "of data");
         Stage.Write("two/in/g", "of two");
         Posix.Link(Bytes("data/f"), Bytes("two/link"));
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"), Stage.Place("two/in"));
         Directory.Delete(Stage.Place("data"), recursive: true);
         Directory.Delete(Stage.Place("two"), recursive: true);
@@ -202,7 +202,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
         Stage.Write($"{directory}/docs/f", "private");
         Tools.Run("chown", "-R", "daemon", Stage.Place($"{directory}/docs"));
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = directory;
         await _repository.ResticAsync("backup", "docs");
         Directory.Delete(Stage.Place("data"), recursive: true);
@@ -220,7 +220,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/docs/in/f", "private");
         Stage.Write("data/note", "private");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = "data";
         await _repository.ResticAsync(["backup", .. paths]);
         var mode = File.GetUnixFileMode(Stage.Place("data/docs"));
@@ -242,7 +242,7 @@ public sealed class SeveralSeriesTests : IDisposable
     )
     {
         Stage.Write("data/f", "private");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = "data";
         await _repository.ResticAsync("backup", ".");
         Directory.Delete(Stage.Place("data"), recursive: true);
@@ -257,7 +257,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/nginx/site", "saved");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data/nginx"), Stage.Place("two"));
         Stage.Write("data/nginx/planted", "later");
         Stage.Write("data/passwd", "never saved");
@@ -276,7 +276,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/etc/hosts", "of data");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = directory;
         await _repository.ResticAsync(["backup", .. paths.Split(' ')]);
         Directory.Delete(Stage.Place("data/etc"), recursive: true);
@@ -291,7 +291,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/thesis", "old");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"));
         File.Move(Stage.Place("data/thesis"), Stage.Place("data/other"));
         await RunAsync("backup");
@@ -317,7 +317,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("two/g", "of two");
         Stage.Write("data/d/f", "alone");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data"));
         Stage.Write("data/d/f", "with two");
         await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", "data", "two");
@@ -339,7 +339,7 @@ public sealed class SeveralSeriesTests : IDisposable
     public async Task A_later_snapshot_under_another_host_name_is_named()
     {
         Stage.Write("data/f", "old");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data"));
         await _repository.ResticAsync(
             "backup",
@@ -473,7 +473,7 @@ public sealed class SeveralSeriesTests : IDisposable
     public async Task A_directory_goes_into_the_target_also_if_restic_saved_just_that_one(bool hasOnlyRepository)
     {
         Stage.Write("data/mail/m", "of restic");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", Stage.Place("data/mail"));
         Stage.Write("data/mail/m", "later");
         await RunAsync("backup");
@@ -496,7 +496,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/ann/private/f", "secret");
         Stage.Write("data/bob/old/g", "saved");
         Stage.Write("patterns", "private\n");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync("--exclude-file", Stage.Place("patterns"), Stage.Place("data"));
         Stage.Write("data/bob/new", "written since");
         Directory.Move(Stage.Place("data/bob/old"), Stage.Place("data/bob/renamed"));
@@ -517,12 +517,12 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/mail/deleted", "deleted since");
         Stage.Write("data/doc", "older");
         Stage.Write("data/photos/p", "photo");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2024-01-01 10:00:00", Stage.Place("data"));
         Directory.Move(Stage.Place("one"), Stage.Place("plain"));
         File.WriteAllText(Stage.Place("data/doc"), "newer");
         File.Delete(Stage.Place("data/mail/deleted"));
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time=2024-01-02 10:00:00", option, Stage.Place("data"));
         ConfigureJob("data", "[plain, one]");
         const string Repository = "path: plain, format: restic, password: \"file:password\"";
@@ -544,7 +544,7 @@ public sealed class SeveralSeriesTests : IDisposable
         string[] directories = ["data", "three", "two"];
         foreach (var directory in directories)
             Stage.Write($"{directory}/f", "content");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync([.. directories.Select(directory => Stage.Place(directory))]);
         await RunAsync("backup");
 
@@ -560,7 +560,7 @@ public sealed class SeveralSeriesTests : IDisposable
     public async Task With_only_the_repository_a_file_has_its_versions_of_restic_and_of_the_job()
     {
         Stage.Write("data/f", "first");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place("data"));
         Stage.Write("data/f", "the second");
         await RunAsync("backup");
@@ -575,7 +575,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         _repository.Configure("", store: "snapshot-host: former");
         Stage.Write("data/f", "first");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync("--host", "former", Stage.Place("data"));
         await RunAsync("backup");
         Stage.Write("data/f", "the newest");
@@ -594,7 +594,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/f", "old");
         Stage.Write("two/g", "other");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
         var then = $"{Stage.Time.GetUtcNow().AddSeconds(-30):O}";
         Stage.Write(
@@ -655,7 +655,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/one", "part");
         Stage.Write("data/other", "whole");
         Stage.Write("two/g", "other");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place(first.Length > 0 ? first : "data"));
         await SaveWithResticAsync(Stage.Place("two"), Stage.Place("data/one"));
 
@@ -675,7 +675,7 @@ public sealed class SeveralSeriesTests : IDisposable
     public async Task A_later_snapshot_of_a_job_inside_of_restics_directory_is_restored_and_the_rest_is_named()
     {
         Stage.Write("data/f", "old");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place(""), "--exclude", Stage.Place("one"));
         Stage.Write("data/f", "newer");
         await RunAsync("backup");
@@ -700,7 +700,7 @@ public sealed class SeveralSeriesTests : IDisposable
             Stage.Read("holdfast.yaml").Replace("from: data", $"from: {from}", StringComparison.Ordinal)
         );
         Stage.Write("data/f", "saved");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place("data"));
         await SaveWithResticAsync(Stage.Place(""), "--exclude", Stage.Place("one"), "--exclude", Stage.Place("data/*"));
 
@@ -715,7 +715,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/f", "open");
         Stage.Write("two/g", "other");
         File.SetUnixFileMode(Stage.Place(""), (UnixFileMode)Modes.O755);
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
 
         await WithBackupAsync("restore", Stage.Place("data"), "--to", "./back");
@@ -727,7 +727,7 @@ public sealed class SeveralSeriesTests : IDisposable
     public async Task A_snapshot_of_restic_is_not_pinned_in_vain()
     {
         Stage.Write("data/f", "precious");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data"));
         var id = Path.GetFileName(Directory.GetFiles(Stage.Place("one/snapshots")).Single())[..8];
 
@@ -758,7 +758,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/f", "of the top");
         Stage.Write("data/sub/f", "saved by restic");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data/sub"));
         var id = Path.GetFileName(Directory.GetFiles(Stage.Place("one/snapshots")).Single())[..8];
         Stage.Write("data/sub/f", "spoilt");
@@ -780,7 +780,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/secret", "old");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data"), Stage.Place("two"));
         await _repository.ResticAsync("backup", "data", "two");
         Stage.Write("data/secret", "a later one");
@@ -832,7 +832,7 @@ public sealed class SeveralSeriesTests : IDisposable
         ConfigureJob(from, "one");
         Stage.Write("data/f", "saved");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await SaveWithResticAsync(Stage.Place("data"), Stage.Place("two"));
         File.Delete(Stage.Place("data/f"));
 
@@ -915,7 +915,7 @@ public sealed class SeveralSeriesTests : IDisposable
     {
         Stage.Write("data/f", "a file by itself");
         Stage.Write("two/g", "of two");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--time", "2022-01-01 10:00:00", Stage.Place("data/f"));
         await _repository.ResticAsync("backup", "--host", "other", Stage.Place("two"));
 

@@ -1,10 +1,7 @@
-using Holdfast.Adapters.Restic;
 using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.State.Repositories;
 using Holdfast.TestKit;
-using Holdfast.Tests.Adapters.Stores.Sftp;
 
 namespace Holdfast.Tests.Adapters.Restic;
 
@@ -21,13 +18,8 @@ public sealed class SplitPackTests : IDisposable
     [InlineData(7, 160)]
     public async Task Packs_that_outlast_each_connection_arrive_in_halves(int longest, int mebibytes)
     {
-        await using var server = await new SftpFixture().OpenAsync();
-        var line = new ShortConnections(server, longest << 20);
-        var (files, id) = (new RepositoryFiles("nas", line, parallel: 4), ObjectId.Of("repository"u8));
-        var opener = new RepositoryOpener(files, [.. "a password of at least 32 characters"u8]);
-        var (key, config) = await opener.CreateAsync(server, id, DateTimeOffset.UtcNow, Cancellation);
-        var index = RepositoryIndex.Open(_state.Path, id, mayCreate: true);
-        await using var open = new OpenRepository(new Repository(files, key, config, index, TimeProvider.System));
+        var line = new ShortConnections(longest << 20);
+        await using var open = line.Open(_state.Path, _state.Path);
         var content = new byte[mebibytes << 20];
         new Random(1).NextBytes(content);
         var pieces = content.Chunk(100_000).ToList();
@@ -45,7 +37,7 @@ public sealed class SplitPackTests : IDisposable
         Assert.InRange(line.Breaks, 1, 10);
     }
 
-    private sealed class ShortConnections(IObjectStore inner, int longest) : ObjectStoreWrapper(inner)
+    private sealed class ShortConnections(int longest) : MemoryObjects
     {
         public int Breaks { get; private set; }
 

@@ -130,7 +130,7 @@ public sealed class SuccessorTests : IDisposable
         Stage.Write("srv/share/contract", "first");
         Stage.Write("srv/home/notes", "home");
         Stage.Write("srv/other/file", "other");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         var paths = onlyOfRestic.Concat(["srv/share", "srv/home"]).Select(_repository.Place);
         await _repository.ResticAsync(["backup", "--host", "old", "--time", "2025-01-01 00:00:00", .. paths]);
         Configure("old", Rules);
