@@ -327,7 +327,8 @@ internal sealed class ChangingFiles(
         foreach (var old in _copied.OrderBy(copy => copy.Value.At).Take(MaxRemembered / 2).ToArray()) _copied.Remove(old.Key);
     }
 
-    private static TreePath[] Covered(Scope scope, ICollection<TreePath> files)
+    /// <summary>Those of some files that a run over a scope looks at.</summary>
+    public static TreePath[] Covered(Scope scope, ICollection<TreePath> files)
     {
         if (scope.Items is not { } items) return [.. files];
         var deep = items.Where(item => item.Deep).Select(item => item.Path).ToArray();

@@ -8,10 +8,13 @@ namespace Holdfast.Daemon.Jobs.Scheduling;
 internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold hold, string? destination = null)
 {
     private const int MaxWaitingShown = 10;
+    private const int MaxUnsaved = 50_000;
     private readonly HashSet<string> _succeeded = new(StringComparer.Ordinal);
     private readonly ChangingFiles? _changing = job.LongestWait is { } longest
         ? ChangingFiles.OfJob(longest, job.RemoteStores.Contains(destination, StringComparer.Ordinal)) : null;
     private readonly RunPace? _pace = job.Paces.GetValueOrDefault(destination ?? "");
+    // Since when files have changes that no run has saved. They may wait for the pace after they were due by themselves.
+    private readonly Dictionary<TreePath, DateTimeOffset> _unsaved = [];
     private DateTimeOffset? _changesFrom;
     private Scope? _afterScope;
     private DateTimeOffset? _afterReady;
@@ -132,6 +135,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     {
         changes = changes with { Scope = changes.Scope.Without(job.Filters) };
         var scope = _changing?.Add(changes, now) ?? changes.Scope;
+        foreach (var item in (changes.Scope.Items ?? []).Where(item => _pace is not null && _unsaved.Count < MaxUnsaved && changes.Files.ContainsKey(item.Path)))
+            _unsaved.TryAdd(item.Path, now);
         // A file that was deleted before its run began needs none, while its deletion waits.
         if (changes is { Gone.Count: > 0, Scope.Items: { } reported } && scope.Items is { } ready)
             Changes = Changes?.Without(Scope.Of(reported.Except(ready).Where(item => !changes.Files.ContainsKey(item.Path))));
@@ -209,7 +214,11 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (end is { Succeeded: false, KeepsPace: true, Retry: null, IsExplained: false }) _hasFailedFiles = true;
         else if (end is { Succeeded: true } or { IsExplained: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
         if (end is { Succeeded: true } && run.Start.Scope.IsAll) Missed.ClearEarlier();
-        if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now, _retry?.Scope ?? end.Retry);
+        if (end is { Succeeded: true } or { KeepsPace: true })
+        {
+            _changing?.Copied(now, _retry?.Scope ?? end.Retry);
+            NoteSaved(run);
+        }
         // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
         if (end is { WasCancelled: true }) end = null;
         (Running, LastStart, LastEnd, _lastTrigger, _wasCancelled) = (null, run.Since, now, run.Start.Trigger, end is null);
@@ -231,6 +240,17 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (run.Start.Trigger == RunTrigger.Command && run.Taken is null) return;
         var left = run.Taken is { } taken ? PendingChanges.Union(taken.Scope, run.Start.Scope) : run.Start.Scope;
         Changes = Changes is { } later ? later with { Scope = PendingChanges.Union(later.Scope, left), First = run.Since } : new PendingChanges(left, run.Since, run.Since);
+    }
+
+    // What has changed again since the run began is saved as of then.
+    private void NoteSaved(ActiveRun run)
+    {
+        var again = Unprocessed is { } scope ? ChangingFiles.Covered(scope, _unsaved.Keys).ToHashSet() : [];
+        foreach (var path in ChangingFiles.Covered(run.Start.Scope, _unsaved.Keys))
+        {
+            if (!again.Contains(path)) _unsaved.Remove(path);
+            else if (_unsaved[path] < run.Since) _unsaved[path] = run.Since;
+        }
     }
 
     private void PlanRetry(JobEnd? end, DateTimeOffset now)
@@ -303,7 +323,13 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 
     // What waits for an absent store was not promised before it is back.
     private WaitingFileStatus[] WaitingFiles(DateTimeOffset now) =>
-        _changing is null || _awaits is not null ? [] : _changing.Waiting.Take(MaxWaitingShown).Select(file => Describe(file, OpenAfter(file.Due, now))).ToArray();
+        _changing is null || _awaits is not null ? [] : _changing.Waiting.Select(AtPace).OrderBy(file => file.Since).Take(MaxWaitingShown).Select(file => Describe(file, OpenAfter(file.Due, now))).ToArray();
+
+    private WaitingFile AtPace(WaitingFile file) => file with
+    {
+        Since = _unsaved.TryGetValue(file.Path, out var since) && since < file.Since ? since : file.Since,
+        Due = _changesFrom > file.Due ? _changesFrom.Value : file.Due,
+    };
 
     // A job starts no run before its time window opens.
     private DateTimeOffset OpenAfter(DateTimeOffset due, DateTimeOffset now)

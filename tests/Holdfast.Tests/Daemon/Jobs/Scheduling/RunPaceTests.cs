@@ -68,4 +68,42 @@ public sealed class RunPaceTests
 
         Assert.Equal([true, true, true, true], withDatabase);
     }
+
+    [Fact]
+    public void The_status_shows_no_newer_copy_of_a_small_file_than_the_last_run_has_made()
+    {
+        var hour = TimeSpan.FromHours(1);
+        using var stage = new SchedulerFixture(
+            new ScheduledJob
+            {
+                Name = "a",
+                Watches = ["lab"],
+                LongestWait = hour,
+                Destinations = ["bucket"],
+                Paces = new Dictionary<string, RunPace> { ["bucket"] = new(hour, Burst: 1) },
+            }
+        );
+        stage.Begin().Succeed("a");
+        var (lastRun, shown) = (stage.Time.GetUtcNow(), 0);
+
+        for (var second = 1; second <= 4000; second++)
+        {
+            stage.Advance(1);
+            if (stage.Running.Any())
+            {
+                lastRun = stage.Time.GetUtcNow();
+                stage.Succeed("a");
+            }
+            stage.Change("lab", "log", new FileActivity(600, IsOpen: true));
+            foreach (var file in stage.Status("a").WaitingFiles)
+            {
+                Assert.InRange(file.CopiedUntil, lastRun.AddSeconds(-1), lastRun.AddSeconds(1));
+                Assert.InRange(file.Due, lastRun + hour, lastRun + hour + TimeSpan.FromSeconds(3));
+                shown++;
+            }
+        }
+
+        Assert.InRange(shown, 2000, 4000);
+        Assert.Equal(SchedulerFixture.Noon + hour, lastRun);
+    }
 }
