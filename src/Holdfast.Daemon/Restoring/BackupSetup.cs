@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Holdfast.Adapters.Programs;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Contracts.Api;
@@ -66,8 +67,10 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var location =
             known?.Name == request.Destination ? known.Path : StoreLocation.WithoutSecrets(request.Destination);
         var (destination, sheet) = known is null ? AddDestination(given, location!, request) : (known.Name, null);
-        var name = job?.Name
-            ?? AddJob(from, destination, earlier, known?.Repository is not null || request.PasswordFile is not null);
+        var isRepository = known?.Repository is not null || request.PasswordFile is not null;
+        if (earlier is not null && request.ExcludeFiles.Count > 0)
+            earlier = WithoutRules(earlier, RulesOfFiles());
+        var name = job?.Name ?? AddJob(from, destination, earlier, isRepository);
         var shape = new ExcludeShape();
         if (request.Excluded.FirstOrDefault(one => !ExcludeShape.IsValid(one)) is { } wrong)
             throw new JobException($"--exclude '{wrong}': {shape.Advise(wrong) ?? $"expected {shape.Expected}"}");
@@ -87,11 +90,50 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             Location = location,
             IsNewJob = job is null,
-            Warnings = [.. WarningsOf(request, earlier, continued), .. doubts],
+            Warnings = [.. WarningsOf(request, earlier, continued), .. doubts, .. FindSpreadRules(job, config)],
             Secrets = _secrets,
             Sheet = sheet,
         };
+
+        HashSet<string> RulesOfFiles()
+        {
+            var text = _text;
+            var trial = AddJob(from, destination, earlier with { Settings = [] }, isRepository);
+            Exclude(trial, "exclude-file", request.ExcludeFiles);
+            var rules = ConfigLoader.Load(sources with { Text = _text }).Required.FindJob(trial)!.Filters.Rules;
+            _text = text;
+            return [.. rules.Select(rule => YamlText.Quoted(rule.Text))];
+        }
     }
+
+    // As filters of the job, the rules of a file would stay in effect when it is edited.
+    private static FoundJob WithoutRules(FoundJob job, HashSet<string> rules)
+    {
+        return job with { Settings = [.. job.Settings.Select(Reduce).OfType<string>()] };
+
+        string? Reduce(string field) =>
+            !Sets(field, "filters") ? field
+            : QuotedText().Matches(field).Select(rule => rule.Value).Except(rules).ToList() is [_, ..] left
+                ? $"filters: [{string.Join(", ", left)}]"
+            : null;
+    }
+
+    [GeneratedRegex(
+        """
+            "(\\.|[^"\\])*"
+            """
+    )]
+    private static partial Regex QuotedText();
+
+    // A pattern from the top applies to each source, although it was written for those that the job had.
+    private IEnumerable<string> FindSpreadRules(JobConfig? job, HoldfastConfig config) =>
+        from name in job is null ? [] : config.FindJob(job.Name)!.Sources.Except(job.Sources)
+        let folder = config.FindStore(name)!.Path
+        from rule in config.FindJob(job!.Name)!.Filters.Rules
+        where rule.LeftOut is null && rule.Text.StartsWith($"- /{name}/", StringComparison.Ordinal)
+        let path = folder + rule.Text[$"- /{name}".Length..].TrimEnd('*', '/')
+        where path != folder && sources.Paths.Resolve(path).Exists
+        select $"the rule at {rule.Origin} leaves out {path}; if that is not intended, correct it there";
 
     // A successor and a clone both have the files of another machine, and only one of them may continue its history.
     private void SetHost(string store, BackupArguments request, FoundJob? earlier)
@@ -215,11 +257,13 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     {
         if (earlier?.Sources.Except(continued).ToList() is [_, ..] left)
             yield return $"the backup also has {PlacesOf(left)}, which this job does not save; their snapshots stay";
-        if (
-            request.Folders.Count > continued.Count
-            && earlier?.Settings.FirstOrDefault(field => Sets(field, "filters")) is { } filters
-        )
-            yield return $"the earlier filters also apply to the new folders: {filters}";
+        if (earlier?.Settings.FirstOrDefault(field => Sets(field, "filters")) is { } filters)
+        {
+            if (request.Folders.Count > continued.Count)
+                yield return $"the earlier filters also apply to the new folders: {filters}";
+            else if (request.ExcludeFiles.Count > 0)
+                yield return $"the job keeps these earlier rules, which come before those of --exclude-file: {filters}";
+        }
         foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name))
         {
             string[] settings =

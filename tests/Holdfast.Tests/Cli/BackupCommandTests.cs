@@ -557,6 +557,38 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_exclude_file_still_decides_after_a_backup_was_continued_with_it()
+    {
+        Write("patterns", "results\n*.key\n!host.key\n");
+        Write("home/photos/results/r", "r");
+        Write("home/photos/x.raw", "x");
+        string[] backup = ["backup", "photos", "../mnt/disk", "--exclude-file", At("patterns")];
+        await SucceedAsync([.. backup, "--exclude", "*.raw"]);
+        LoseSettings();
+
+        var answer = await RunAsync(backup);
+        await SucceedAsync("stores", "take-over", "disk");
+        Write("patterns", "*.key\n");
+        Write("home/photos/host.key", "k");
+        await SucceedAsync("run");
+
+        Assert.Contains("--exclude-file: filters: [\"- *.raw\"]", answer.Error, StringComparison.Ordinal);
+        Assert.Equal("r", Read("mnt/disk/photos/results/r"));
+        Assert.False(File.Exists(At("mnt/disk/photos/host.key")) || File.Exists(At("mnt/disk/photos/x.raw")));
+    }
+
+    [Fact]
+    public async Task What_a_rule_of_the_job_leaves_out_of_an_added_folder_is_named()
+    {
+        Write("home/mail/private/1", "1");
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--exclude", "/private");
+
+        var answer = await RunAsync("backup", "mail", "../mnt/disk");
+
+        Assert.Contains($"leaves out {At("home/mail/private")};", answer.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_source_that_is_continued_without_the_one_inside_it_saves_that_too()
     {
         Write("home/photos/raw/1", "1");
