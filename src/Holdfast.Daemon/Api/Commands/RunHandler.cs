@@ -16,7 +16,7 @@ internal static class RunHandler
         var names = call.Request.Args.Count > 0 ? call.Request.Args : [.. services.Config.Jobs.Select(j => j.Name)];
         foreach (var name in names) services.Runner.Find(name);
         if (call.Has("dry-run")) return await PlanHandler.ShowAsync(call, names, cancellation);
-        var worst = ExitCode.Done;
+        var (worst, isAwaited) = (ExitCode.Done, false);
         foreach (var name in names)
         {
             if (call.Request.Args.Count == 0 && call.Has("report") && await AwaitsFirstRunAsync(services, name, cancellation))
@@ -29,17 +29,20 @@ internal static class RunHandler
             foreach (var run in runs)
             {
                 await call.RowAsync(await AttentionReader.ReadAsync(services, run, cancellation), RowJson.Default.RunRow, cancellation);
-                if (run == runs.Last(one => one.Destination == run.Destination)) worst = Worse(worst, Rows.Exit(run));
+                if (run != runs.Last(one => one.Destination == run.Destination)) continue;
+                if (run.Awaits) isAwaited = true;
+                else worst = Worse(worst, Rows.Exit(run));
             }
             if (!call.Has("make-room") && runs.Any(run => run.LacksRoom) && services.Runner.Find(name).KindInfo is { KeepsVersions: true, RemovesSource: false })
                 await call.Sink.ErrorAsync($"To delete old versions for what does not fit, run: holdfast run {name} --make-room", cancellation);
             cancellation.ThrowIfCancellationRequested();
         }
         if (call.Has("report")) await call.Sink.OutputAsync($"Saved the daily report to {(await services.Reports.WriteDailyAsync(cancellation)).File}", cancellation);
-        return worst;
+        // Scripts expect removable disks to be away, so that must hide nothing else.
+        return worst == ExitCode.Done && isAwaited ? ExitCode.StoreUnavailable : worst;
     }
 
-    /// <summary>The code that needs a person most: cancelled, then refused, then failed.</summary>
+    /// <summary>The code that needs a person most: cancelled, then failed, then refused, which says that all else was done.</summary>
     public static ExitCode Worse(ExitCode left, ExitCode right) => Weight(right) > Weight(left) ? right : left;
 
     // An import pauses its jobs, and the crontab of the old system may call --once, which is 'run --report', before anybody has seen their plans.
@@ -62,5 +65,5 @@ internal static class RunHandler
         void Begun(RunRecord run, RunProgress progress) => reporters.Add(new ProgressReporter(call.Sink, call.Services.Time, run, progress));
     }
 
-    private static int Weight(ExitCode code) => code switch { ExitCode.Done => 0, ExitCode.Refused => 3, ExitCode.Cancelled => 4, _ => 2 };
+    private static int Weight(ExitCode code) => code switch { ExitCode.Done => 0, ExitCode.Refused => 1, ExitCode.Cancelled => 4, _ => 2 };
 }

@@ -83,6 +83,6 @@ public sealed class SecretReader(IPathResolver paths, Func<string, string?> vari
 
     private void Trust(string name, ResolvedPath resolved, int? owner)
     {
-        if (isPrivileged && FileTrust.Problem(resolved, new Origin(OriginKind.File, resolved.Path), "", owner) is { } problem) throw new SecretException($"{name}: {problem.Found}; {problem.Advice}");
+        if (isPrivileged && FileTrust.Problem(resolved, new Origin(OriginKind.File, resolved.Path), "", owner) is { } problem) throw new SecretException($"{name}: found {problem.Found}, expected {problem.Expected}. {problem.Advice}");
     }
 }

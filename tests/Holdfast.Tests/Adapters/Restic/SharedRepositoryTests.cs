@@ -47,7 +47,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/file", "first");
         Stage.Write("two/file", "second");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         foreach (var step in steps.Split(' '))
         {
             Stage.Time.Advance(TimeSpan.FromHours(1));
@@ -109,7 +109,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/anna/letters/file", "private");
         Tools.Run("chmod", "750", _repository.Place("data/anna"));
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", _repository.Place("data/anna/letters"));
         Directory.Delete(_repository.Place("data"), recursive: true);
 
@@ -225,7 +225,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/manage.py", "outer");
         Stage.Write("data/data/settings.py", "inner");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         _repository.ResticDirectory = "data";
         await _repository.ResticAsync("backup", ".");
         var saved = Stage.Tree("data");
@@ -248,7 +248,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         for (var i = 0; i < 200; i++)
             Stage.Write($"data/files/{i}", $"{i}");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         Stage.Write("two/g", "of two");
         await _repository.ResticAsync(["backup", .. paths.Split(' ').Select(_repository.Place)]);
         Directory.Delete(_repository.Place("data/files"), true);
@@ -268,7 +268,7 @@ public sealed class SharedRepositoryTests : IDisposable
     {
         Stage.Write("data/own", "own");
         Stage.Write("two/config", "other");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", _repository.Place("two"));
         if (hasRun)
             await Stage.DayAsync();
@@ -514,7 +514,7 @@ public sealed class SharedRepositoryTests : IDisposable
     public async Task A_first_run_does_not_rely_on_a_pack_that_is_cut_short()
     {
         _repository.WriteNoise("file", 300_000);
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", Stage.Place("data"));
         var pack = _repository.Files("data")[0];
         var start = File.ReadAllBytes(pack)[..1000];
@@ -569,6 +569,26 @@ public sealed class SharedRepositoryTests : IDisposable
         Stage.Time.SetClock(Stage.Time.GetUtcNow().AddDays(days));
 
         Assert.Equal(["doc=the second"], await _repository.RestoreAsync("--at", "last"));
+    }
+
+    [Fact]
+    public async Task A_question_hides_no_failure_of_another_job()
+    {
+        _repository.Configure("", jobs: "other: { kind: backup, from: data, to: two }");
+        Stage.Write("data/private", "secret");
+        Stage.Write("data/public", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--exclude", "private", Stage.Place("data"));
+        await _repository.RunAsync("run", "other");
+        await Stage.RunAsync(ExitCode.Refused, "run");
+        Directory.Move(Stage.Place("two"), Stage.Place("away"));
+        Directory.CreateDirectory(Stage.Place("two"));
+
+        Assert.Contains(
+            "needs approval",
+            await Stage.RunAsync(ExitCode.StoreUnavailable, "run"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -685,7 +705,7 @@ public sealed class SharedRepositoryTests : IDisposable
         Stage.Write("data/videos/film", "excluded");
         Stage.Write("data/videos/cut", "excluded");
         Stage.Write("rules", "videos");
-        await _repository.ResticAsync("init");
+        _repository.Create();
         await _repository.ResticAsync("backup", "--exclude-file", "rules", Stage.Place("data"));
         Stage.Write("data/planted", "later");
         Stage.Write("data/videos/cut", "changed since");
