@@ -17,7 +17,7 @@ internal static class RestoreInPlaceHandler
         if (!call.Has("backup") || call.Option("to") is not null || request.Store is not { } store)
             throw new UsageException("restore: --in-place requires --backup, and cannot be combined with --to");
         var (exit, all) = (ExitCode.Done, new List<SavedPlace>());
-        var jobs = await FindJobsAsync(call, request, store, cancellation);
+        var (jobs, left) = await FindJobsAsync(call, request, store, cancellation);
         foreach (var (tree, own) in jobs)
         {
             var places = await SavedPlace.ListAsync(call.Services.State, tree, own, cancellation);
@@ -31,6 +31,15 @@ internal static class RestoreInPlaceHandler
                 await call.Sink.ErrorAsync($"{name} was not restored: no run has saved it", cancellation);
                 exit = ExitCode.Failed;
             }
+        }
+        foreach (var other in left)
+        {
+            var isSuccessor = await IsSuccessorAsync(call.Services.State, other, request, all, cancellation);
+            await call.Sink.OutputAsync(
+                $"The backup also has {(isSuccessor ? "newer " : "")}snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
+                cancellation
+            );
+            exit = isSuccessor ? ExitCode.Failed : exit;
         }
         var restored = new List<SavedPlace>();
         foreach (var place in await SavedPlace.OrderAsync(all, cancellation))
@@ -131,8 +140,27 @@ internal static class RestoreInPlaceHandler
             && tops.All(top => places.Exists(place => top == TreePath.FromAbsolute(place.Location)));
     }
 
-    // The trees that are restored, each with its request.
-    private static async Task<List<(SavedTree Tree, RestoreRequest Request)>> FindJobsAsync(
+    // A job that began to save a directory when its snapshots ended is that of the same machine under a new name.
+    private static async Task<bool> IsSuccessorAsync(
+        IStateDb state,
+        SavedPart other,
+        RestoreRequest request,
+        List<SavedPlace> places,
+        CancellationToken cancellation
+    )
+    {
+        if (!other.Copy.IsSeries || request is { Snapshot: not null, WantsLatest: false })
+            return false;
+        var names = await RecordedNames.ReadAsync(state, new SavedTree(state, [other]), cancellation);
+        var snapshots = await state.Snapshots.ListAsync(other.Copy.Pair, long.MaxValue, int.MaxValue, cancellation);
+        var began = snapshots.Min(one => one.Time);
+        return places.Exists(place =>
+            names.PathOf(place.Location) is not null && place.Tree.Parts.All(part => part.Found?.Snapshot.Time < began)
+        );
+    }
+
+    // The trees that are restored, each with its request, and the snapshots of jobs that are not.
+    private static async Task<(List<(SavedTree Tree, RestoreRequest Request)>, List<SavedPart>)> FindJobsAsync(
         CommandCall call,
         RestoreRequest request,
         string store,
@@ -148,18 +176,13 @@ internal static class RestoreInPlaceHandler
             || request.Origin != store
             || chosen is not [var first, ..]
         )
-            return [(new SavedTree(state, chosen), request)];
+            return ([(new SavedTree(state, chosen), request)], []);
         var isLast = request.Snapshot is null || request.WantsLatest;
         var (together, apart, left) = SeriesChoice.OfWholeBackup(tree.Parts, first, isLast);
-        foreach (var other in left)
-            await call.Sink.OutputAsync(
-                $"The backup also has snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
-                cancellation
-            );
         var own = apart.Count + left.Count > 0 ? request with { Origin = first.Copy.Source } : request;
         return together.Count == 0
-            ? [.. apart.Select(Alone)]
-            : [(new SavedTree(state, together), own), .. apart.Select(Alone)];
+            ? ([.. apart.Select(Alone)], left)
+            : ([(new SavedTree(state, together), own), .. apart.Select(Alone)], left);
 
         (SavedTree, RestoreRequest) Alone(SavedPart part) =>
             (

@@ -572,6 +572,27 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_in_place_fails_if_the_machine_went_on_under_another_name()
+    {
+        Stage.Write("data/ledger", "old");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 02:00:00", Stage.Place("data"));
+        _repository.Configure("", "snapshot-host: office");
+        Stage.Write("data/ledger", "current");
+        await _repository.RunAsync("run");
+        Directory.Delete(Stage.Place("data"), recursive: true);
+        File.Delete(Stage.Place("holdfast.yaml"));
+        _repository.LoseState();
+        string[] restore = ["restore", "--backup", "./one", "--password-file", "password", "--in-place", "--force"];
+
+        var told = await Stage.RunAsync(ExitCode.Failed, restore);
+        var newer = Regex.Match(told, @"newer snapshots of backup@office.*--at (\S+)").Groups[1].Value;
+        await _repository.RunAsync([.. restore, "--at", newer]);
+
+        Assert.Equal("current", Stage.Read("data/ledger"));
+    }
+
+    [Fact]
     public async Task A_question_hides_no_failure_of_another_job()
     {
         _repository.Configure("", jobs: "other: { kind: backup, from: data, to: two }");
