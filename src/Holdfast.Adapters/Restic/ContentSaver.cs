@@ -20,6 +20,9 @@ internal sealed class ContentSaver(SaveBlob save, Chunker chunker) : IDisposable
     private static readonly byte[] Zeros = new byte[Chunker.MinSize];
     private readonly SemaphoreSlim _largeBuffers = new(Math.Clamp(Environment.ProcessorCount, 2, 4));
 
+    /// <summary>Whether databases are cut at their pages, and not as restic does.</summary>
+    public bool CutsAtPages { get; init; } = true;
+
     /// <summary>Reads a content to its end, and saves it.</summary>
     public async ValueTask<SavedBlobs> SaveAsync(IContentReader content, CancellationToken cancellation)
     {
@@ -58,7 +61,8 @@ internal sealed class ContentSaver(SaveBlob save, Chunker chunker) : IDisposable
             window.Grow(LargeBuffer);
             await window.FillAsync(cancellation);
             using var hasher = new ContentHasher(ContentHasher.KindFor(file));
-            var (blobs, size, piece) = (new List<ObjectId>(), 0L, FindPieceSize(window.Bytes.Span, file.Size));
+            var (blobs, size) = (new List<ObjectId>(), 0L);
+            var piece = CutsAtPages ? FindPieceSize(window.Bytes.Span, file.Size) : null;
             for (; window.Length > 0; await window.FillAsync(cancellation))
             {
                 var length = await SaveWindowAsync(window, piece, hasher, blobs, cancellation);

@@ -52,6 +52,12 @@ internal sealed class RepositoryCheck(
         // The walk may have passed blobs before their damage was found.
         foreach (var lack in repository.Index.Generation == generation ? lacking : await WalkAsync(cancellation))
             repository.Report(lack.File, lack.Problem, lack.Remedy, lack.Run);
+        // restic may have repaired what kept it from being pruned.
+        if (repository.Damage.Count == 0 && repository.Note(Notes.PruningBlocked) != 0)
+        {
+            repository.Note(Notes.PruningBlocked, 0);
+            repository.Note(Notes.Pruned, 0);
+        }
         var isDoubtful =
             _hasInvalidTree || repository.Config.Damage is not null || snapshots.All.Any(one => one.MayBeCut);
         return new CheckedRepository(

@@ -219,11 +219,18 @@ internal sealed class RepositoryHistory(
         if (Repository.Note(Notes.CheckedOf(pair)) == _checkedIn && await IsWrittenAsync(state, pair, cancellation))
             return null;
         var (changes, lost) = (new List<BaselineChange>(), 0L);
+        var (twins, databases) = (
+            Repository.Index.HasDamage ? new DatabaseTwins(Open) : null,
+            new List<BaselineEntry>()
+        );
         await foreach (
             var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File)
         )
         {
-            var isLost = await Open.FindIntactAsync(row, cancellation) is null;
+            var blobs = await Open.FindIntactAsync(row, cancellation);
+            if (blobs is not null && twins?.IsPaged(blobs) == true)
+                databases.Add(row);
+            var isLost = blobs is null;
             lost += isLost && row.GoneAt == 0 ? 1 : 0;
             if (isLost != row.IsDamaged)
                 changes.Add(
@@ -232,6 +239,8 @@ internal sealed class RepositoryHistory(
         }
         foreach (var some in changes.Chunk(ChunkSize))
             await state.Runs.CommitAsync(run, pair, [], some, cancellation);
+        if (twins is not null)
+            await twins.RepairAsync(databases, cancellation);
         if (lost == 0)
             return null;
         Repository.Note(Notes.CheckedOf(pair), 0);
@@ -589,7 +598,7 @@ internal sealed class RepositoryHistory(
             );
         if (Repository.Note(Notes.PruningBlocked) != 0)
             yield return new Finding(
-                "not-pruned",
+                Finding.NotPruned,
                 Severity.Warning,
                 TreePath.Root,
                 "no data is deleted from the repository while snapshots in it are damaged",

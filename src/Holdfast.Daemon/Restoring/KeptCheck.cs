@@ -35,7 +35,12 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
     public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
     {
         if (_store.GetCapability<IRepository>() is { } repository)
-            return [.. findings, .. await CheckRepositoryAsync(repository, cancellation)];
+        {
+            var found = await CheckRepositoryAsync(repository, cancellation);
+            // The check may have shown that this is over.
+            var isBlocked = repository.FindObstacles().Any(one => one.Code == Finding.NotPruned);
+            return [.. findings.Where(one => isBlocked || one.Code != Finding.NotPruned), .. found];
+        }
         var (result, damages) = (new List<Finding>(), new List<Damage>());
         var busy = await FindBusyAsync([.. findings.Where(IsOfCopy).Select(one => one.Path)], cancellation);
         foreach (var finding in findings)

@@ -110,6 +110,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of the finding that something else has removed snapshots. Its message says when that was found.</summary>
     public const string LostSnapshots = "lost-snapshots";
 
+    /// <summary>Code of the finding that damage keeps a repository from being pruned.</summary>
+    public const string NotPruned = "not-pruned";
+
     /// <summary>Whether one with another message is news, also to those who have acknowledged this one.</summary>
     public bool IsOfEvent => Code == LostSnapshots;
 

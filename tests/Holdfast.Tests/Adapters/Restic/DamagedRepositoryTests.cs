@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
+using Holdfast.Tests.Adapters.Files;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -44,6 +45,44 @@ public sealed class DamagedRepositoryTests : IDisposable
         Assert.NotEqual(ExitCode.Done, code);
         Assert.Contains(message, told, StringComparison.Ordinal);
         Assert.Equal(before, Stage.Tree("one"));
+    }
+
+    [Fact]
+    public async Task Pruning_is_no_longer_called_blocked_once_restic_has_given_up_the_damage()
+    {
+        _repository.WriteNoise("old", 400_000);
+        Stage.Write("data/kept", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 02:00:00", Stage.Place("data"));
+        var pack = _repository.Files("data")[0];
+        File.Delete(Stage.Place("data/old"));
+        await _repository.RunAsync("run");
+        RepositoryFixture.Damage(pack, offset: 200_000);
+        await Stage.TryAsync("verify", "--read");
+        await Stage.TryAsync("run");
+        Assert.Contains("not-pruned", (await Stage.TryAsync("verify")).Told, StringComparison.Ordinal);
+
+        await _repository.CurrentResticAsync("repair", "packs", Path.GetFileName(pack));
+        await _repository.CurrentResticAsync("repair", "snapshots", "--forget");
+
+        Assert.DoesNotContain("not-pruned", (await Stage.TryAsync("verify")).Told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_database_in_a_snapshot_of_restic_is_repaired_from_that_of_the_job()
+    {
+        Tools.Run("/usr/bin/sqlite3", Stage.Place("data/crm.db"), "create table t as select randomblob(1000000)");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 02:00:00", Stage.Place("data"));
+        var pack = _repository.Files("data")[0];
+        await Stage.DayAsync();
+        RepositoryFixture.Damage(pack, offset: 200_000);
+
+        await Stage.RunAsync(ExitCode.Failed, "verify", "--read");
+        await _repository.RunAsync("run");
+
+        await _repository.RunAsync("verify", "--read");
+        await _repository.AssertSavedAsync();
     }
 
     [Theory]
