@@ -58,7 +58,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
         var scheduler = new Scheduler(await JobSchedule.ReadAsync(config, services.State.Runs, before.Owed, cancellation), new SchedulerParts(runner, watches, switches, log, time));
         gate.Join(scheduler, runner);
         reloader.UnderWay = () => scheduler.UnderWay;
-        reloader.Followed = reloaded => Log(reloaded);
+        reloader.OnAutomaticReload = reloaded => Log(reloaded);
         using var door = ApiListener.Open(config.Server, config.StateDirectory, time);
         // With an address that cannot be used, the dashboard would no longer be reachable to correct it.
         if (door.Trouble is { } trouble && before.IsServed) throw new IOException($"server.listen: {trouble}");

@@ -38,8 +38,7 @@ internal sealed class DatabaseTwins(OpenRepository open)
         }
         if (!_hasRepaired)
             return;
-        await open.Writer.FlushAsync(cancellation);
-        await repository.WriteIndexAsync(repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+        await open.CommitAsync(cancellation);
         repository.NoteDamage();
     }
 

@@ -57,6 +57,13 @@ internal sealed class OpenRepository : IAsyncDisposable
         return Contents.FindIntact(row);
     }
 
+    /// <summary>Uploads the new blobs, and writes their index. Needs a lock.</summary>
+    public async Task CommitAsync(CancellationToken cancellation)
+    {
+        await Writer.FlushAsync(cancellation);
+        await Repository.WriteIndexAsync(Repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+    }
+
     public async ValueTask DisposeAsync()
     {
         Saver.Dispose();

@@ -322,8 +322,7 @@ internal sealed class RepositoryHistory(
     {
         await Repository.LoadAsync(cancellation);
         await Open.Saver.SaveAsync(content, cancellation);
-        await Open.Writer.FlushAsync(cancellation);
-        await Repository.WriteIndexAsync(Repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+        await Open.CommitAsync(cancellation);
         // Pruning removes the damaged pack.
         Repository.Note(Notes.HasGarbage, 1);
         if (!await IsIntactAsync(row, cancellation))

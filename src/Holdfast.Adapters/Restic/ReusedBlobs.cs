@@ -10,9 +10,6 @@ namespace Holdfast.Adapters.Restic;
 /// </summary>
 internal sealed class ReusedBlobs(Repository repository, BlobReader reader)
 {
-    // Downloads can cost money, and would delay the first backup by days.
-    private const long MostFromServer = 1L << 30;
-
     private readonly HashSet<ObjectId> _packs =
     [
         .. repository.Index.ListPacks().Except(repository.Index.ListPacks(onlyUnlisted: true)),
@@ -21,6 +18,9 @@ internal sealed class ReusedBlobs(Repository repository, BlobReader reader)
     private long _unread;
     private volatile bool _hasFoundDamage;
     private volatile bool _isCold;
+
+    /// <summary>The most bytes to read from a server. Downloads can cost money, and delay the first backup by days.</summary>
+    public long ServerLimit { get; init; } = 1L << 30;
 
     /// <summary>What was found, and what was not read.</summary>
     public IEnumerable<Finding> ListFindings()
@@ -53,7 +53,7 @@ internal sealed class ReusedBlobs(Repository repository, BlobReader reader)
         var length = first.Packed.Length;
         try
         {
-            if (!_isCold && (!reader.IsRemote || Interlocked.Add(ref _asked, length) <= MostFromServer))
+            if (!_isCold && (!reader.IsRemote || Interlocked.Add(ref _asked, length) <= ServerLimit))
             {
                 (await reader.ReadAsync(blob, copies, cancellation)).Dispose();
                 return false;

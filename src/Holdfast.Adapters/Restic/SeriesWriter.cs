@@ -320,8 +320,7 @@ internal sealed class SeriesWriter(
 
     private async Task WriteIndexAsync(CancellationToken cancellation)
     {
-        await open.Writer.FlushAsync(cancellation);
-        await _repository.WriteIndexAsync(_repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+        await open.CommitAsync(cancellation);
     }
 
     // All but what depends on the tree.

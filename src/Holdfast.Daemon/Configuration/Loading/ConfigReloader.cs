@@ -51,8 +51,8 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     /// <summary>Counts the runs under way.</summary>
     public Func<int> UnderWay { get; set; } = () => 0;
 
-    /// <summary>Told the result of each loading that nobody has asked for.</summary>
-    public Action<ReloadResult> Followed { private get; set; } = _ => { };
+    /// <summary>Called with the result of each automatic reload.</summary>
+    public Action<ReloadResult> OnAutomaticReload { private get; set; } = _ => { };
 
     /// <summary>Why no run can be started now; null when one can.</summary>
     public string? Refusal => !_isHolding ? null : $"a new configuration takes effect {After(UnderWay())}; try again after that";
@@ -104,7 +104,7 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
         lock (_loading)
         {
             if (_tried is { } tried && tried.HasOtherFilters(file.TryRead) && (_next ?? Current).Inputs is { } loaded)
-                Followed(Take(file.Check(loaded.Text)));
+                OnAutomaticReload(Take(file.Check(loaded.Text)));
         }
         lock (_gate) return _next is not null && _next.Inputs?.Text == Current.Inputs?.Text ? _next : null;
     }

@@ -18,7 +18,7 @@ internal abstract class ObjectStoreWrapper(IObjectStore inner) : IObjectStore
         CancellationToken cancellation
     ) => inner.ReadObjectAsync(path, offset, buffer, cancellation);
 
-    public virtual ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation) =>
+    public ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation) =>
         inner.WriteObjectAsync(file, cancellation);
 
     public virtual ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation) =>
