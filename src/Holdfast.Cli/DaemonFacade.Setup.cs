@@ -150,7 +150,7 @@ internal sealed partial class DaemonFacade
             {
                 Earlier = jobs,
                 Restored = await contents.ListRestoredAsync(jobs, cancellation),
-                HasPlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
+                HasPlainNames = store.Facts.Encryption is { HidesNames: false },
             };
         }
         catch (EncryptionMismatchException e)

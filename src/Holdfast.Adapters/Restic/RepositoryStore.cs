@@ -30,7 +30,6 @@ internal sealed class RepositoryStore
         CaseSensitive = true,
     };
     private readonly IStore _inner;
-    private readonly Server? _server;
     private readonly RepositoryOpener _opener;
     private readonly RepositoryOptions _options;
     private readonly RepositoryHistory _history;
@@ -55,9 +54,6 @@ internal sealed class RepositoryStore
             settings.Writable,
             time
         );
-        _server = inner.GetCapability<IRemoteStore>() is { } remote
-            ? new(remote.Parallel, remote.ListsEveryName)
-            : null;
         _id = id ?? ObjectId.From(RandomNumberGenerator.GetBytes(ObjectId.Size));
         _open = (key, config) =>
             new Repository(files, key, config, _options.OpenIndex!(config.Id), time)
@@ -72,6 +68,8 @@ internal sealed class RepositoryStore
             MarkerIsNew = id is null && _isWritable,
             MissingMount = id is null && _isWritable ? inner.Facts.MissingMount : null,
             IsRepository = true,
+            // A run does not wait for the server.
+            Server = inner.Facts.Server is { } server && !_isWritable ? server with { ReadsAhead = true } : null,
             WritersDifferBy = "'snapshot-host'",
             HasOnlyFiles = false,
             HasTrustedCatalogs = true,
@@ -106,7 +104,7 @@ internal sealed class RepositoryStore
             var objects =
                 inner as IObjectStore
                 ?? throw Refused(settings.Name, $"stores of kind {kind.Name} cannot hold a repository");
-            var files = new RepositoryFiles(settings.Name, objects, inner.GetCapability<IRemoteStore>()?.Parallel);
+            var files = new RepositoryFiles(settings.Name, objects, inner.Facts.Server?.Parallel);
             var password = await ReadPasswordAsync(settings, cancellation);
             var opener = new RepositoryOpener(files, password)
             {
@@ -127,12 +125,11 @@ internal sealed class RepositoryStore
         }
     }
 
-    // A run neither waits for the server nor knows beforehand how much room its files take.
+    // A run does not know beforehand how much room its files take.
     public T? GetCapability<T>()
         where T : class =>
-        typeof(T) != typeof(IRemoteStore) && typeof(T) != typeof(ICapacityStore) ? this as T ?? _history as T
+        typeof(T) != typeof(ICapacityStore) ? this as T ?? _history as T
         : _isWritable ? null
-        : typeof(T) == typeof(IRemoteStore) ? _server as T
         : _inner.GetCapability<T>();
 
     public async IAsyncEnumerable<Entry> ListAsync(
@@ -304,11 +301,6 @@ internal sealed class RepositoryStore
             await foreach (var row in state.Baselines.ReadAsync(pair, scope, cancellation))
                 yield return row;
         }
-    }
-
-    private sealed record Server(int Parallel, bool ListsEveryName) : IRemoteStore
-    {
-        public bool ReadsAhead => true;
     }
 
     private sealed record Staged(WriteRequest Request, Written Written) : IStagedWrite

@@ -6,7 +6,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores;
 
 /// <summary>What stores on servers have in common: the lock as a lease, the marker, and the checks before a change.</summary>
-internal abstract class NetworkStore<TOptions>(string name, TOptions options) : ILockingStore, IRemoteStore
+internal abstract class NetworkStore<TOptions>(string name, TOptions options) : ILockingStore
     where TOptions : NetworkStoreOptions
 {
     private readonly ConcurrentDictionary<int, Lazy<Task>> _marks = new();
@@ -15,11 +15,9 @@ internal abstract class NetworkStore<TOptions>(string name, TOptions options) : 
 
     public StoreFacts Facts { get; protected set; } = null!;
 
-    public virtual int Parallel => options.Parallel;
-
-    public virtual bool ListsEveryName => true;
-
     public ForeignLock? ForeignLock { get; protected set; }
+
+    protected virtual StoreServer Server => new(() => options.Parallel);
 
     protected string Name => name;
 
@@ -118,6 +116,7 @@ internal abstract class NetworkStore<TOptions>(string name, TOptions options) : 
         OpenedMarker = marker;
         Facts = new StoreFacts(name, kind, uuid, id, fidelity, options.Writable && marker is null, location)
         {
+            Server = Server,
             HasChanges = marker?.HasChanges == true,
             HasCompressed = marker?.HasCompressed == true,
         };

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores;
 internal static class StoreChecks
 {
     private static readonly Type[] Changing =
-        [typeof(IStagingStore), typeof(IDirectoryStagingStore), typeof(IDirectoryStore), typeof(IMovingStore), typeof(ILinkingStore), typeof(ITrashStore), typeof(IDirectoryTrashStore), typeof(IDirectoryDeletingStore), typeof(IVersionReducingStore), typeof(IUnusedFileStore), typeof(ILockingStore), typeof(IDividedStore), typeof(IProbingStore), typeof(IPrivilegeStore)];
+        [typeof(IStagingStore), typeof(IDirectoryStagingStore), typeof(IDirectoryStore), typeof(IMovingStore), typeof(ILinkingStore), typeof(ITrashStore), typeof(IDirectoryTrashStore), typeof(IDirectoryDeletingStore), typeof(IUnusedFileStore), typeof(ILockingStore), typeof(IDividedStore), typeof(IProbingStore), typeof(IPrivilegeStore)];
 
     /// <summary>Whether a path is the directory <c>.holdfast</c> of a store, or in it.</summary>
     public static bool IsReserved(TreePath path) => path.Top.SequenceEqual(".holdfast"u8);

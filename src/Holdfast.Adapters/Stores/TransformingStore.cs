@@ -15,7 +15,6 @@ internal abstract class TransformingStore(IStore inner) : IStore, ILockingStore
     private static readonly Type[] Neutral =
     [
         typeof(ICapacityStore),
-        typeof(IRemoteStore),
         typeof(IProbingStore),
         typeof(IArchivingStore),
         typeof(IInterruptedStore),
@@ -66,6 +65,8 @@ internal abstract class TransformingStore(IStore inner) : IStore, ILockingStore
     public abstract ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation);
 
     public abstract ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation);
+
+    public abstract ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation);
 
     public abstract ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation);
 

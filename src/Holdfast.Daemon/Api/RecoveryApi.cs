@@ -199,7 +199,7 @@ internal sealed class RecoveryApi(ApiContext parts)
                 .. problems.Select(problem => problem.Message),
                 .. hasOthers ? [others] : Array.Empty<string>(),
             ],
-            PlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
+            PlainNames = store.Facts.Encryption is { HidesNames: false },
             HasSelfBackup = await store.StatAsync(ArchiveName.Directory, cancellation) is not null,
         };
     }

@@ -78,7 +78,7 @@ internal sealed record RetentionPlan(
         {
             IsTrash = Retention.HasTrash(config, store),
             ThinsSince = since.Bytes,
-            StoresDeltas = store.GetCapability<IVersionReducingStore>() is not null,
+            StoresDeltas = store.GetCapability<IVersionStore>() is { StoresDeltas: true },
             Bursts = bursts,
             Incomplete = incomplete,
             Moments = moments,

@@ -52,8 +52,7 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
         var part = new SavedPart(copy, null);
         var parallel = new ParallelOptions
         {
-            MaxDegreeOfParallelism = store.GetCapability<IRemoteStore>()?.Parallel
-                ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
+            MaxDegreeOfParallelism = store.Facts.Server?.Parallel ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
             CancellationToken = cancellation,
         };
         await Parallel.ForEachAsync(

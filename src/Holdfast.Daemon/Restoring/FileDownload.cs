@@ -158,7 +158,7 @@ internal sealed class FileDownload : IAsyncDisposable
     public async Task<IContentReader> OpenIntactAsync(Entry entry, CancellationToken cancellation)
     {
         entry = AsListed(entry);
-        var most = _store.GetCapability<IRemoteStore>() is null ? MaxReadTwice : Entry.IsFile ? MaxFetchedTwice : -1;
+        var most = !_store.Facts.IsRemote ? MaxReadTwice : Entry.IsFile ? MaxFetchedTwice : -1;
         if (_others.Count == 0 || entry.Size > most) return await _store.OpenReadAsync(entry, cancellation);
         try
         {

@@ -221,8 +221,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         var found = new ConcurrentBag<Damage>();
         var parallel = new ParallelOptions
         {
-            MaxDegreeOfParallelism = _store.GetCapability<IRemoteStore>()?.Parallel
-                ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
+            MaxDegreeOfParallelism = _store.Facts.Server?.Parallel ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
             CancellationToken = cancellation,
         };
         var versions = state

@@ -49,7 +49,7 @@ internal sealed class OlderFiles
                 past.Inside(both.Right!.Path),
                 both.Left?.Saved,
                 // On a server each comparison is a download.
-                IsInDoubt: to.GetCapability<IRemoteStore>() is null
+                IsInDoubt: !to.Facts.IsRemote
             ));
             foreach (
                 var ((saved, there), (one, age)) in some.Zip(await states.CompareAsync([.. compared], cancellation))

@@ -469,7 +469,7 @@ internal sealed class RestoredMetadata(
 
         var isPlain =
             source.Kind != EntryKind.Symlink && source.Uid == Ownership.CurrentUser && (source.Mode & OthersRead) != 0;
-        var isLimitedDisk = !_target.Mode && !request.KeepsPath && to.GetCapability<IRemoteStore>() is null;
+        var isLimitedDisk = !_target.Mode && !request.KeepsPath && !to.Facts.IsRemote;
         if (isLimitedDisk && !isPlain && source.Saved is { KnowsOwner: true } && !_hasOtherOwners)
         {
             _hasOtherOwners = true;

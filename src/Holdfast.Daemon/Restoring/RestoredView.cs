@@ -135,9 +135,6 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         return empty;
     }
 
-    public T? GetCapability<T>()
-        where T : class => typeof(T) == typeof(IRemoteStore) ? past.Store.GetCapability<T>() : this as T;
-
     public IAsyncEnumerable<Entry> ListAsync(ListRequest listing, CancellationToken cancellation) =>
         request is { IsAddition: true, Covered.Count: > 0 }
             ? ListAddedAsync(listing, cancellation)

@@ -167,7 +167,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             if (await saved.Tree.FindAsync(past.Inside(name), cancellation) is not { Row.IsDirectory: true })
                 past.Logs.UnionWith(await new StaleLogs(past).FindLogsAsync(name, cancellation));
         }
-        var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
+        var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && !to.Facts.IsRemote;
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
         if (to.GetCapability<IPrivilegeStore>() is { } local)

@@ -53,7 +53,7 @@ internal static class StoreRecords
         // A repository has no files without its records.
         catch (StoreException e) when (e.Fault == StoreFault.Denied && !store.Facts.IsRepository)
         {
-            var (cause, remedy) = store.GetCapability<IRemoteStore>() is null
+            var (cause, remedy) = !store.Facts.IsRemote
                 ? ("its records belong to another user", "repeat the command with sudo")
                 : ($"the server refuses to send its records ({e.Cause})", "repeat the command when it allows that");
             if (at is not null) throw new RestoreException($"{store.Facts.Name}: {cause}, so its earlier versions are not known; {remedy}");

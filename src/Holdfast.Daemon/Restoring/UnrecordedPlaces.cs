@@ -106,13 +106,11 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
     private async ValueTask<bool> MayHaveMovedAsync(BaselineEntry row, CancellationToken cancellation) =>
         await FindReplacedAsync(row.Path, cancellation) is not null
         || (
-            !store.Facts.IsRepository
-            && store.GetCapability<IRemoteStore>() is null
-            && await store.StatAsync(row.Path, cancellation) is null
+            !store.Facts.IsRepository && !store.Facts.IsRemote && await store.StatAsync(row.Path, cancellation) is null
         );
 
     private ContentPlace PlaceOf(string run, TreePath path) =>
-        new(TreePath.From(run).Child((store.GetCapability<IEncryptedStore>()?.StoredPath(path) ?? path).Bytes), null);
+        new(TreePath.From(run).Child((store.Facts.Encryption?.StoredPath(path) ?? path).Bytes), null);
 
     private async Task<List<string>> ListUnknownRunsAsync(CancellationToken cancellation)
     {

@@ -91,32 +91,6 @@ public interface IInterruptedStore
     ValueTask<bool> IsLockedAsync(CancellationToken cancellation);
 }
 
-/// <summary>A store whose content is encrypted before it is sent.</summary>
-public interface IEncryptedStore
-{
-    /// <summary>Id of the key that encrypts new files.</summary>
-    string Key { get; }
-
-    /// <summary>Whether names are encrypted too.</summary>
-    bool HidesNames { get; }
-
-    /// <summary>The path under which an entry is stored.</summary>
-    TreePath StoredPath(TreePath path);
-}
-
-/// <summary>A store behind a network, where calls mostly wait for the server.</summary>
-public interface IRemoteStore
-{
-    /// <summary>Number of calls that are useful in parallel.</summary>
-    int Parallel { get; }
-
-    /// <summary>Whether listings contain every name. Some servers leave out files that they cannot examine, which then seem to be deleted.</summary>
-    bool ListsEveryName => true;
-
-    /// <summary>Whether small files arrive many at a time, so that reading one rarely waits for the server.</summary>
-    bool ReadsAhead => false;
-}
-
 /// <summary>Directories that exist independently of files, with metadata of their own.</summary>
 public interface IDirectoryStore
 {
@@ -283,18 +257,17 @@ public interface IVersionStore
     ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
         MeasureKeptAsync(trashPath, cancellation);
 
-    /// <summary>Bytes of versions that are stored as changes, outside the trash.</summary>
-    ValueTask<long> MeasureReducedAsync(CancellationToken cancellation) => ValueTask.FromResult(0L);
-}
+    /// <summary>Whether <see cref="ReduceAsync"/> can save space.</summary>
+    bool StoresDeltas => false;
 
-/// <summary>A store that can keep versions of a file as the differences between them.</summary>
-public interface IVersionReducingStore
-{
     /// <summary>Stores versions of a file as differences, if that saves space. Their paths stay valid. Needs the store's lock.</summary>
     /// <param name="trashPaths">Paths of the versions in the trash, the oldest first. Those that are already stored as differences can be left out.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <returns>Number of bytes freed.</returns>
-    ValueTask<long> ReduceAsync(IReadOnlyList<TreePath> trashPaths, CancellationToken cancellation);
+    ValueTask<long> ReduceAsync(IReadOnlyList<TreePath> trashPaths, CancellationToken cancellation) => ValueTask.FromResult(0L);
+
+    /// <summary>Bytes of versions that are stored as changes, outside the trash.</summary>
+    ValueTask<long> MeasureReducedAsync(CancellationToken cancellation) => ValueTask.FromResult(0L);
 }
 
 /// <summary>A large file in a store of which newer contents are stored as changes.</summary>
@@ -423,13 +396,6 @@ public interface IRecordedHashStore
 {
     /// <summary>The recorded hash of a file's content; null if none is known.</summary>
     ValueTask<ContentHash?> FindHashAsync(Entry entry, CancellationToken cancellation);
-}
-
-/// <summary>A store that can read the stored data itself, without caches and without comparing it with a recorded hash. The caller compares.</summary>
-public interface IReadbackStore
-{
-    /// <summary>Opens a file so that its content is read from the disk, not from a cache.</summary>
-    ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation);
 }
 
 /// <summary>A source that recognizes damaged files by their format, such as SQLite databases.</summary>

@@ -37,6 +37,12 @@ public interface IStore : IAsyncDisposable
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation);
 
+    /// <summary>
+    /// Opens a file for a caller that compares its content. If the store can, it reads the stored data itself: from no
+    /// cache, and without comparing it with a hash of its own.
+    /// </summary>
+    ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) => OpenReadAsync(expected, cancellation);
+
     /// <summary>Writes a file or symbolic link, atomically and durably.</summary>
     /// <returns>The entry that was written.</returns>
     ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation);

@@ -35,6 +35,10 @@ public abstract class StoreWrapper(IStore inner, bool ownsInner = true) : IStore
         inner.OpenReadAsync(expected, cancellation);
 
     /// <inheritdoc/>
+    public virtual ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
+        inner.OpenReadbackAsync(expected, cancellation);
+
+    /// <inheritdoc/>
     public virtual ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) =>
         inner.WriteAsync(request, cancellation);
 
@@ -49,6 +53,12 @@ public abstract class StoreWrapper(IStore inner, bool ownsInner = true) : IStore
 /// <summary>A wrapper that refuses to write and to delete.</summary>
 public abstract class ReadOnlyWrapper(IStore inner) : StoreWrapper(inner)
 {
+    /// <summary>Opens it as usual: the wrapper may show other files than the inner store has.</summary>
+    public sealed override ValueTask<IContentReader> OpenReadbackAsync(
+        Entry expected,
+        CancellationToken cancellation
+    ) => OpenReadAsync(expected, cancellation);
+
     /// <inheritdoc/>
     public sealed override ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) =>
         throw ReadOnly(request.Wanted.Path);

@@ -19,6 +19,15 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
         return !uuid.StartsWith(UnmarkedPrefix, StringComparison.Ordinal);
     }
 
+    /// <summary>The server that its calls mostly wait for; null if they wait for none.</summary>
+    public StoreServer? Server { get; init; }
+
+    /// <summary>Whether it has a <see cref="Server"/>.</summary>
+    public bool IsRemote => Server is not null;
+
+    /// <summary>How its files are encrypted one by one; null if they are not.</summary>
+    public FileEncryption? Encryption { get; init; }
+
     /// <summary>Whether its entries have real owners and modes although they have no status times.</summary>
     public bool ListsOwners { get; init; }
 

@@ -23,7 +23,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     // Asking another machine about each entry would hold up the scan. A destination with extended attributes creates
     // directories closed, and its records have always said whether the source had an ACL.
-    private readonly bool _readsAclsEarly = request.Source is { } from && (!IsRemote(from) || !common.Xattrs);
+    private readonly bool _readsAclsEarly = request.Source is { } from && (!from.Facts.IsRemote || !common.Xattrs);
 
     /// <summary>Whether the source of a record must be examined for attributes although it has not changed.</summary>
     public bool IsUnchecked(BaselineEntry row) =>
@@ -66,12 +66,10 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         // A damaged copy is of no use under another name.
         if (was.IsDamaged) return false;
         if (isSameFileSystem && was.IsSurely(found)) return true;
-        if (was.Hash is not { } recorded || IsRemote(_source!)) return false;
+        if (was.Hash is not { } recorded || _source!.Facts.IsRemote) return false;
         try { return recorded.Equals((await ContentComparer.HashAsync(_source!, found, recorded.Kind, request.Progress, cancellation)).Hash); }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return false; }
     }
-
-    private static bool IsRemote(IStore store) => store.GetCapability<IRemoteStore>() is not null;
 
     // Versions must not be deleted for a guess: a dump has no size yet, and a repository stores only its new blocks, compressed.
     private async ValueTask<Entry> MeasureAsync(Entry file, CancellationToken cancellation)
@@ -88,14 +86,14 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     private bool ReadsSource(Change change) =>
         change is { SourceState: SideState.Suspect or SideState.Metadata, Source.IsFile: true, Destination.IsFile: true, Baseline: { Kind: EntryKind.File } row }
         && (change.DestinationState is not SideState.Content || row.Hash is not null) && (row.IsRacy || Differ.IsOther(row.Source, change.Source))
-        && _source is { } source && (!IsRemote(source) || row is { IsRacy: true, Hash: not null, Source.Inode: 0 });
+        && _source is { } source && (!source.Facts.IsRemote || row is { IsRacy: true, Hash: not null, Source.Inode: 0 });
 
     // A new hard link changes the status time of the file, which all its names share.
     private bool ReadsDestination(Change change) =>
         change is { DestinationState: SideState.Suspect or SideState.Metadata, Destination.IsFile: true }
         && (change.Destination.Links == 1 || change.IsLinkedCopyTouched)
         && change.Baseline is { Kind: EntryKind.File, Hash: not null } row
-        && (IsRemote(request.Destination)
+        && (request.Destination.Facts.IsRemote
             // Before it becomes a version: a server can complete the upload of a killed run late.
             ? change.SourceState != SideState.Same && !row.IsDamaged && row.GoneAt == 0 && row.Destination.Inode != change.Destination.Inode
             : row.IsDamaged || Differ.IsOther(row.Destination, change.Destination));
@@ -189,7 +187,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     // Nobody edits an encrypted copy, whatever its time says.
     private async ValueTask<bool> FailsAuthenticationAsync(Change change, CancellationToken cancellation)
     {
-        if (!request.KeepsVersions || request.Destination.GetCapability<IEncryptedStore>() is null) return false;
+        if (!request.KeepsVersions || request.Destination.Facts.Encryption is null) return false;
         if (change is not { SourceState: SideState.Same, DestinationState: SideState.Content, Destination.IsFile: true, Baseline: { IsDamaged: false, Hash: { } recorded } }) return false;
         try
         {

@@ -53,9 +53,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
         _isInDoubt |= outcomes.Any(outcome =>
             MayHaveDisplaced(outcome)
             && (outcome.Kind == OutcomeKind.Failed || outcome.IsFromStore)
-            && (
-                outcome.MayPass || (!outcome.IsLacking && request.Destination.GetCapability<IRemoteStore>() is not null)
-            )
+            && (outcome.MayPass || (!outcome.IsLacking && request.Destination.Facts.IsRemote))
         );
 
     /// <summary>Completes the records of interrupted runs.</summary>
@@ -256,9 +254,7 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
         var outcomeRecovery = new OutcomeRecovery(request.Destination, cut.Run)
         {
             Source =
-                request.HasBaseline
-                && request.Destination.GetCapability<IRemoteStore>() is not null
-                && request.Source?.GetCapability<IRemoteStore>() is null
+                request.HasBaseline && request.Destination.Facts.IsRemote && request.Source?.Facts.Server is null
                     ? request.Source
                     : null,
         };

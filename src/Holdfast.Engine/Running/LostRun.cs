@@ -110,7 +110,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             outcomes.Count,
             new ParallelOptions
             {
-                MaxDegreeOfParallelism = request.Destination.GetCapability<IRemoteStore>()?.Parallel ?? 2,
+                MaxDegreeOfParallelism = request.Destination.Facts.Server?.Parallel ?? 2,
                 CancellationToken = cancellation,
             },
             async (index, token) =>
@@ -250,7 +250,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             )
                 retimed.Add(done with { Operation = done.Operation with { Kind = OperationKind.SetMetadata } });
         }
-        foreach (var chunk in alike.Chunk(request.Destination.GetCapability<IRemoteStore>()?.Parallel ?? 1))
+        foreach (var chunk in alike.Chunk(request.Destination.Facts.Server?.Parallel ?? 1))
         {
             var places = await Task.WhenAll(
                 chunk.Select(one => trash!.FindAsync(last.Run, Was(one.Row), cancellation).AsTask())
@@ -266,7 +266,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             if (await copies.TakeAsync(row, cancellation) is { } file)
                 outcomes.Add(Done(row, file, "found under another name"));
         }
-        var isEncrypted = request.Destination.GetCapability<IEncryptedStore>() is not null;
+        var isEncrypted = request.Destination.Facts.Encryption is not null;
         var displaced = outcomes
             .Select(one => one.Operation.Baseline!)
             .Select(row => (row.Size, row.Destination.Mtime))

@@ -72,7 +72,7 @@ internal sealed class OpenDestination(IStateDb state, RunRequest request, SyncPa
     private bool IsReadableByAll() =>
         request is { KeepsVersions: true, IsOfJob: true, Source.Facts.Fidelity.Mode: true }
         && !_store.Facts.Fidelity.Mode
-        && _store.GetCapability<IEncryptedStore>() is null
+        && _store.Facts.Encryption is null
         && _store.GetCapability<IAccountStore>() is { } machine
         && machine
             .DirectoriesAbove($"{_store.Facts.Location}/.holdfast")

@@ -744,7 +744,7 @@ internal sealed class SyncSteps(
             HashesAdopted =
                 (request.KeepsVersions || records.HasRecovered)
                 && request.Source is { } source
-                && source.GetCapability<IRemoteStore>() is null,
+                && !source.Facts.IsRemote,
             WaitsForDisk = request.IsReadOnly || request.Source?.GetCapability<IRecordedHashStore>() is not null,
             HasOthers = request.Claim is not null,
             PartsOf = state.Baselines.PartsAsync,

@@ -19,7 +19,7 @@ internal sealed class TouchedFiles(RunRequest request)
     /// <returns>The plan, with the number of files that were found unchanged.</returns>
     public async Task<PlanFacts> CountAsync(PlanFacts facts, IAsyncEnumerable<Operation> operations, CancellationToken cancellation)
     {
-        if (!PlanGuard.OverwritesTooMany(facts, request.Guards) || request.Source is not { } source || source.GetCapability<IRemoteStore>() is not null) return facts;
+        if (!PlanGuard.OverwritesTooMany(facts, request.Guards) || request.Source is not { } source || source.Facts.IsRemote) return facts;
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Math.Clamp(Environment.ProcessorCount, 2, 8), CancellationToken = cancellation };
         var changed = 0L;
         await foreach (var some in operations.Where(operation => operation.Kind == OperationKind.Replace).Chunk(AtOnce).WithCancellation(cancellation))
@@ -40,7 +40,7 @@ internal sealed class TouchedFiles(RunRequest request)
     private async ValueTask<bool> IsUnchangedAsync(IStore source, Operation operation, CancellationToken cancellation)
     {
         if (operation is not { Source: { IsFile: true } file, Destination: { IsFile: true } copy, Baseline: { IsDamaged: false } row } || file.Size != copy.Size || file.Size != row.Size) return false;
-        if (row.Hash is null && request.Destination.GetCapability<IRemoteStore>() is not null) return false;
+        if (row.Hash is null && request.Destination.Facts.IsRemote) return false;
         try
         {
             var kind = row.Hash?.Kind ?? ContentHasher.KindFor(file);

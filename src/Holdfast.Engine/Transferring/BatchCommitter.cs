@@ -292,7 +292,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
     private async ValueTask<Outcome[]> PublishAsync<T>(List<T> items, Func<T, ValueTask<Outcome>> publish)
     {
         var outcomes = new Outcome[items.Count];
-        if (_job.Destination.GetCapability<IRemoteStore>() is { } remote)
+        if (_job.Destination.Facts.Server is { } remote)
         {
             // Each rename takes round trips.
             var atOnce = new ParallelOptions { MaxDegreeOfParallelism = remote.Parallel };

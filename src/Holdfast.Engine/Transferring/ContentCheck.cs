@@ -28,7 +28,7 @@ internal static class ContentCheck
         ContentHash? source;
         try { source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation); }
         // A database whose application lets no reader in is being changed. Its copy is still compared with the record.
-        catch (StoreException e) when (e.Fault == StoreFault.Transient && recorded is not null && job.Source!.GetCapability<IRemoteStore>() is null) { source = null; }
+        catch (StoreException e) when (e.Fault == StoreFault.Transient && recorded is not null && !job.Source!.Facts.IsRemote) { source = null; }
         var isSourceChanged = source is null;
         source ??= recorded;
         var parts = recorded is not null && operation.Destination.Size > SmallestPart && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
@@ -87,9 +87,7 @@ internal static class ContentCheck
 
     private static async ValueTask<ContentHash?> ReadAsync(TransferJob job, Entry expected, HashKind kind, long partSize, CancellationToken cancellation)
     {
-        await using var reader = job.Destination.GetCapability<IReadbackStore>() is { } store
-            ? await store.OpenReadbackAsync(expected, cancellation)
-            : await job.Destination.OpenReadAsync(expected, cancellation);
+        await using var reader = await job.Destination.OpenReadbackAsync(expected, cancellation);
         return (await ContentComparer.HashAsync(reader, kind, job.Progress, cancellation, partSize)).Hash;
     }
 }

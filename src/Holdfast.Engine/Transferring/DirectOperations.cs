@@ -49,7 +49,7 @@ internal static class DirectOperations
     /// <exception cref="StoreException">The server cannot tell.</exception>
     private static async ValueTask<Outcome?> UnlistedAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
-        if (job.Source is not { } source || source.GetCapability<IRemoteStore>() is not { ListsEveryName: false }) return null;
+        if (job.Source is not { } source || source.Facts.Server is not { ListsEveryName: false }) return null;
         if (operation is not { Kind: OperationKind.Remove or OperationKind.RemoveDirectory or OperationKind.Vacate, Source: null, Destination: { } removed }) return null;
         // Listed by itself, so that what belongs to a database is left out as before.
         var scope = Scope.Of([new ScopeItem(operation.Path, false)]);

@@ -38,7 +38,7 @@ internal sealed class FileTransfer(TransferJob job)
         try { return await StageContentAsync(operation, directory, cancellation); }
         // A database in use is checked while it is read. A damaged one is better than none.
         // A server's databases are checked on this machine, after the download; another node checks its own.
-        catch (StoreException e) when (e.IsMalformed && (!ReplacesIntact(operation) || MayBeInUse(operation, e)) && (_formats is null || _source.GetCapability<IRemoteStore>() is null))
+        catch (StoreException e) when (e.IsMalformed && (!ReplacesIntact(operation) || MayBeInUse(operation, e)) && (_formats is null || !_source.Facts.IsRemote))
         {
             return await StageContentAsync(operation with { Source = operation.Source! with { IsUncheckedDatabase = true } }, directory, cancellation);
         }
@@ -169,7 +169,7 @@ internal sealed class FileTransfer(TransferJob job)
     private ContentHash? HashToMeet(Operation operation) =>
         operation is { CompareContent: true, Baseline.Hash: { } recorded, Destination: not null } && !IsForeign(operation) && job.Fingerprint is null
         && recorded.Kind == ContentHasher.KindFor(operation.Source!)
-        && _source.GetCapability<IRemoteStore>() is not null && job.Destination.GetCapability<IRemoteStore>() is null && job.Destination.GetCapability<IStagingStore>() is not null
+        && _source.Facts.IsRemote && !job.Destination.Facts.IsRemote && job.Destination.GetCapability<IStagingStore>() is not null
             ? recorded : null;
 
     // A source that was not written since, and has other content all the same, is no better than the copy.

@@ -32,9 +32,7 @@ public sealed class Readback(IStore destination)
     /// <summary>Hashes a file as stored on the medium; null if it changed meanwhile.</summary>
     public async ValueTask<ContentHash?> HashAsync(Entry written, HashKind kind)
     {
-        await using var reader = destination.GetCapability<IReadbackStore>() is { } store
-            ? await store.OpenReadbackAsync(written, CancellationToken.None)
-            : await destination.OpenReadAsync(written, CancellationToken.None);
+        await using var reader = await destination.OpenReadbackAsync(written, CancellationToken.None);
         return (await ContentComparer.HashAsync(reader, kind, new RunProgress(), CancellationToken.None)).Hash;
     }
 

@@ -22,9 +22,9 @@ public sealed class Transfer(TransferJob job)
     private readonly FullStore _full = new();
     private readonly PendingDirectories _pending = new();
     // Others would wait for a file that comes over a network.
-    private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.GetCapability<IRemoteStore>() is null or { ReadsAhead: true }
+    private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.Facts.Server is null or { ReadsAhead: true }
         ? job.Destination.GetCapability<IDirectoryStagingStore>() : null;
-    private readonly long _sizeGathered = job.Source?.GetCapability<IRemoteStore>() is null ? job.Destination.GetCapability<IStagingStore>()?.SizeGathered ?? -1 : -1;
+    private readonly long _sizeGathered = job.Source?.Facts.Server is null ? job.Destination.GetCapability<IStagingStore>()?.SizeGathered ?? -1 : -1;
     private readonly TransferWindow? _window = job.IsRemote ? CreateWindow(job) : null;
     private readonly bool _hasOrder = job.Destination.GetCapability<IDirectoryStore>() is not { AreIndependent: true };
 
@@ -88,7 +88,7 @@ public sealed class Transfer(TransferJob job)
 
     private static TransferWindow CreateWindow(TransferJob job)
     {
-        var unsent = job.Progress.Bytes + (job.Destination.GetCapability<IRemoteStore>() is null ? 0 : MaxBuffered);
+        var unsent = job.Progress.Bytes + (!job.Destination.Facts.IsRemote ? 0 : MaxBuffered);
         return new TransferWindow(job.Time, () => job.Progress.Bytes - unsent);
     }
 

@@ -74,7 +74,7 @@ public sealed record TransferJob
     public bool WaitsForDisk { get; init; }
 
     /// <summary>Whether one of the two stores is remote.</summary>
-    public bool IsRemote => Source?.GetCapability<IRemoteStore>() is not null || Destination.GetCapability<IRemoteStore>() is not null;
+    public bool IsRemote => Source?.Facts.Server is not null || Destination.Facts.IsRemote;
 
     /// <summary>The number of operations applied in parallel, enough to use the processors or the network.</summary>
     public int Workers
@@ -82,7 +82,7 @@ public sealed record TransferJob
         get
         {
             if (field > 0) return field;
-            var remote = Math.Max(Source?.GetCapability<IRemoteStore>()?.Parallel ?? 0, Destination.GetCapability<IRemoteStore>()?.Parallel ?? 0);
+            var remote = Math.Max(Source?.Facts.Server?.Parallel ?? 0, Destination.Facts.Server?.Parallel ?? 0);
             return Math.Max(Math.Clamp(Environment.ProcessorCount, WaitsForDisk ? 4 : 2, 8), remote);
         }
         init;

@@ -10,7 +10,7 @@ namespace Holdfast.Integration.Encryption;
 /// <summary>What every store promises, seen through encryption, on OpenSSH's server.</summary>
 [Trait("row", "N15")]
 [Abilities(
-    (StoreAbilities.Sftp & ~Ability.DirectoryStagingStore) | Ability.EncryptedStore,
+    (StoreAbilities.Sftp & ~Ability.DirectoryStagingStore) | Ability.Encryption,
     AsRoot = Ability.Owner,
     MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class EncryptedSftpTests : StoreContract

@@ -18,7 +18,6 @@ public enum Ability : long
     DirectoryStore = 1L << 4,
     DirectoryTrashStore = 1L << 5,
     DividedStore = 1L << 6,
-    EncryptedStore = 1L << 7,
     IncrementalStore = 1L << 8,
     InterruptedStore = 1L << 9,
     LinkingStore = 1L << 10,
@@ -28,15 +27,21 @@ public enum Ability : long
     MovingStore = 1L << 15,
     PrivilegeStore = 1L << 39,
     ProbingStore = 1L << 16,
-    ReadbackStore = 1L << 18,
-    RemoteStore = 1L << 19,
     StagingStore = 1L << 20,
     SystemFileStore = 1L << 21,
     TrashStore = 1L << 22,
     UnusedFileStore = 1L << 23,
-    VersionReducingStore = 1L << 25,
     VersionStore = 1L << 26,
     WatchingStore = 1L << 27,
+
+    /// <summary>It has <see cref="StoreFacts.Encryption"/>.</summary>
+    Encryption = 1L << 7,
+
+    /// <summary>It has a <see cref="StoreFacts.Server"/>.</summary>
+    Server = 1L << 19,
+
+    /// <summary><see cref="IVersionStore.StoresDeltas"/> is true.</summary>
+    StoresDeltas = 1L << 25,
 
     // Properties of Fidelity that are true, by their names.
     CaseSensitive = 1L << 40,

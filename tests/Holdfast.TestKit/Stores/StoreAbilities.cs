@@ -31,8 +31,7 @@ public static class StoreAbilities
         | WatchingStore
         | DirectoryStagingStore
         | DirectoryTrashStore
-        | VersionReducingStore
-        | ReadbackStore
+        | StoresDeltas
         | MountStore
         | ProbingStore
         | UnusedFileStore
@@ -54,7 +53,6 @@ public static class StoreAbilities
         Remote
         | MetadataStore
         | DirectoryDeletingStore
-        | ReadbackStore
         | ArchivingStore
         | InterruptedStore
         | DividedStore
@@ -97,5 +95,5 @@ public static class StoreAbilities
     private const Ability Destination =
         DirectoryStore | MovingStore | TrashStore | VersionStore | LockingStore | SystemFileStore | CaseSensitive;
 
-    private const Ability Remote = Destination | RemoteStore | ProbingStore | MetadataOfOthers;
+    private const Ability Remote = Destination | Server | ProbingStore | MetadataOfOthers;
 }

@@ -27,7 +27,7 @@ public abstract partial class StoreContract
         var declared = Enum.GetValues<Ability>()
             .Where(one => one != Ability.None && Declares(one))
             .Select(one => $"{one}");
-        string[] real = [.. FindCapabilities(), .. FindFidelity(), .. FindOverrides(), .. await TryAbilitiesAsync()];
+        string[] real = [.. FindCapabilities(), .. FindFacts(), .. FindOverrides(), .. await TryAbilitiesAsync()];
 
         string[] differences =
         [
@@ -48,8 +48,14 @@ public abstract partial class StoreContract
             .Select(type => type.Name[1..]);
     }
 
-    private IEnumerable<string> FindFidelity()
+    private IEnumerable<string> FindFacts()
     {
+        if (Store.Facts.Encryption is not null)
+            yield return nameof(Ability.Encryption);
+        if (Store.Facts.IsRemote)
+            yield return nameof(Ability.Server);
+        if (Store.GetCapability<IVersionStore>() is { StoresDeltas: true })
+            yield return nameof(Ability.StoresDeltas);
         var fidelity = Store.Facts.Fidelity;
         foreach (var property in typeof(Fidelity).GetProperties())
         {

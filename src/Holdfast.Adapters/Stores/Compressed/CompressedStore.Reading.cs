@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores.Compressed;
 
 /// <content>Lists and reads files.</content>
-internal sealed partial class CompressedStore : IReadbackStore
+internal sealed partial class CompressedStore
 {
     public override async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
@@ -38,7 +38,7 @@ internal sealed partial class CompressedStore : IReadbackStore
                 sorter.Add(entry);
         }
         await using var memory = new KnownEntries(known, cancellation);
-        var parallel = Inner.GetCapability<IRemoteStore>()?.Parallel ?? 1;
+        var parallel = Inner.Facts.Server?.Parallel ?? 1;
         var sized = new Queue<Task<Entry?>>();
         try
         {
@@ -92,8 +92,8 @@ internal sealed partial class CompressedStore : IReadbackStore
     public override ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
         OpenAsync(expected, Inner.OpenReadAsync, cancellation);
 
-    public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
-        OpenAsync(expected, Inside<IReadbackStore>().OpenReadbackAsync, cancellation);
+    public override ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
+        OpenAsync(expected, Inner.OpenReadbackAsync, cancellation);
 
     private async ValueTask<IContentReader> OpenAsync(
         Entry expected,

@@ -15,13 +15,7 @@ internal sealed partial class CompressedStore(IStore inner, bool compresses, str
 {
     // Only the names of files change, and system files are not compressed.
     protected override Type[] Unaffected { get; } =
-    [
-        typeof(IEncryptedStore),
-        typeof(IMountStore),
-        typeof(ISystemFileStore),
-        typeof(IDirectoryTrashStore),
-        typeof(IDirectoryDeletingStore),
-    ];
+    [typeof(IMountStore), typeof(ISystemFileStore), typeof(IDirectoryTrashStore), typeof(IDirectoryDeletingStore)];
 
     protected override StoreFacts Transform(StoreFacts facts) =>
         facts with

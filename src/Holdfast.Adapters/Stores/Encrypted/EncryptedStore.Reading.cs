@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores.Encrypted;
 
 /// <content>Listing and reading.</content>
-internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
+internal sealed partial class EncryptedStore : IVersionStore
 {
     public override IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) =>
         _paths.IsOn ? ListSortedAsync(request, cancellation) : ListPlainAsync(request, cancellation);
@@ -25,14 +25,12 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
         );
     }
 
-    public async ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation)
+    public override async ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation)
     {
         CheckName(expected.Path);
         return await OpenAsync(
             expected.Path,
-            await Do(expected.Path, () =>
-                Inside<IReadbackStore>().OpenReadbackAsync(_entries.Close(expected), cancellation)
-            )
+            await Do(expected.Path, () => Inner.OpenReadbackAsync(_entries.Close(expected), cancellation))
         );
     }
 

@@ -43,7 +43,7 @@ internal sealed partial class EncryptedStore : IStagingStore
         && source.Size > _options.ResumedAbove
         && _options.Journals is not null
         && Inner.GetCapability<IInterruptedStore>() is not null
-        && Inner.GetCapability<IRemoteStore>() is not null
+        && Inner.Facts.IsRemote
             ? UploadJournal.TryOpen(_options, Inner.Facts, request.Wanted.Path, source, _keys[0])
             : null;
 

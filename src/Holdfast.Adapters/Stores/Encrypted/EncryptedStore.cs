@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Stores.Encrypted;
 /// Encrypts files before they are written to an inner store of any kind, and decrypts what is read. Entries have their real names and sizes, and hashes
 /// are those of the real content. docs/stores/encryption.md links to the format, and says what an attacker can see.
 /// </summary>
-internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStore
+internal sealed partial class EncryptedStore : TransformingStore
 {
     private readonly IReadOnlyList<EncryptionKey> _keys;
     private readonly EncryptedStoreOptions _options;
@@ -46,11 +46,8 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
                 CaseSensitive = facts.Fidelity.CaseSensitive || _paths.IsOn,
             },
             HasTrustedCatalogs = true,
+            Encryption = new(_keys[0].Id, _paths.IsOn, _paths.Close),
         };
-
-    public string Key => _keys[0].Id;
-
-    public bool HidesNames => _paths.IsOn;
 
     // Each of these kinds stands for many servers.
     private bool MayRefuseLongNames => Inner.Facts.Kind is "s3" or "rclone";
@@ -62,10 +59,6 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
         && Inner.GetCapability<ISystemFileStore>() is { } files
             ? names.LoadAsync(files, cancellation)
             : ValueTask.CompletedTask;
-
-    public TreePath StoredPath(TreePath path) => _paths.Close(path);
-
-    protected override Type Added => typeof(IEncryptedStore);
 
     // The inner store cannot apply filters to encrypted names. Changes are then found by regular scans.
     protected override Type[] Unaffected => _paths.IsOn ? [] : [typeof(IWatchingStore)];

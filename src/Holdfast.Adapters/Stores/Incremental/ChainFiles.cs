@@ -19,7 +19,7 @@ internal sealed class ChainFiles(IStore store, ISystemFileStore files)
 
     /// <summary>Whether a server has chains although it has lost the marker that says so.</summary>
     public static async ValueTask<bool> AreUnmarkedAsync(IStore store, CancellationToken cancellation) =>
-        !store.Facts.HasChanges && MayBeIn(store) && store.GetCapability<IRemoteStore>() is not null
+        !store.Facts.HasChanges && MayBeIn(store) && store.Facts.IsRemote
         && store.GetCapability<ISystemFileStore>() is { } own && await own.ListSystemFilesAsync(Records, cancellation) is not [];
 
     /// <summary>Ids of all chains.</summary>

@@ -259,7 +259,7 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
 
     private async ValueTask ForEachAsync(IReadOnlyList<string> ids, bool isEnded, Action<FileChain> found, CancellationToken cancellation)
     {
-        var options = new ParallelOptions { MaxDegreeOfParallelism = inner.GetCapability<IRemoteStore>()?.Parallel ?? 1, CancellationToken = cancellation };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = inner.Facts.Server?.Parallel ?? 1, CancellationToken = cancellation };
         await Parallel.ForEachAsync(ids, options, async (id, token) =>
         {
             try

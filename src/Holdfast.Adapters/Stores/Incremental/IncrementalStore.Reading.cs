@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores.Incremental;
 
 /// <content>Lists and reads files.</content>
-internal sealed partial class IncrementalStore : IReadbackStore
+internal sealed partial class IncrementalStore
 {
     public override async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
@@ -32,8 +32,8 @@ internal sealed partial class IncrementalStore : IReadbackStore
     public override ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
         OpenAsync(expected, Inner.OpenReadAsync, true, cancellation);
 
-    public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
-        OpenAsync(expected, Inside<IReadbackStore>().OpenReadbackAsync, false, cancellation);
+    public override ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
+        OpenAsync(expected, Inner.OpenReadbackAsync, false, cancellation);
 
     public async ValueTask<IContentReader?> OpenEarlierAsync(
         TreePath path,

@@ -51,7 +51,6 @@ internal sealed partial class IncrementalStore : TransformingStore
     protected override Type[] Unaffected { get; } =
     [
         typeof(IWatchingStore),
-        typeof(IEncryptedStore),
         typeof(IMountStore),
         typeof(IDirectoryStore),
         typeof(IDirectoryTrashStore),

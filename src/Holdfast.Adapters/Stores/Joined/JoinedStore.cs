@@ -45,8 +45,12 @@ internal sealed class JoinedStore
             Headers = kept.Any(one => one.Headers),
         };
         var fileSystems = string.Join(' ', _opened.Select(store => store.Facts.FileSystemId).Distinct());
+        var servers = _opened.Select(store => store.Facts.Server).OfType<StoreServer>().ToList();
         Facts = new StoreFacts(name, "list", StoreFacts.UnmarkedPrefix + name, fileSystems, fidelity, false, location)
         {
+            // Local stores are not slowed down for a server, unless its listings need a second look.
+            Server = servers.Find(one => !one.ListsEveryName)
+                ?? (servers.Count == _opened.Length ? servers.FirstOrDefault() : null),
             ListsOwners = _opened.Any(store => store.Facts.ListsOwners),
             TearsDatabases = _opened.Any(store => store.Facts.TearsDatabases),
             Above = [.. _opened.SelectMany(store => store.Facts.Above)],
@@ -99,19 +103,10 @@ internal sealed class JoinedStore
     }
 
     public T? GetCapability<T>()
-        where T : class
-    {
-        if (typeof(T) == typeof(IAccountStore))
-            return _opened.Select(store => store.GetCapability<T>()).FirstOrDefault(found => found is not null);
-        if (typeof(T) != typeof(IRemoteStore))
-            return this as T;
-        // Local stores are not slowed down for a server, unless its listings need a second look.
-        var remote = _opened.Select(store => store.GetCapability<IRemoteStore>()).OfType<IRemoteStore>().ToList();
-        return (
-                remote.Find(one => !one.ListsEveryName)
-                ?? (remote.Count == _opened.Length ? remote.FirstOrDefault() : null)
-            ) as T;
-    }
+        where T : class =>
+        typeof(T) == typeof(IAccountStore)
+            ? _opened.Select(store => store.GetCapability<T>()).FirstOrDefault(found => found is not null)
+            : this as T;
 
     public bool HasFailed(TreePath path) => Find(path) is { Failure: not null };
 
@@ -159,6 +154,12 @@ internal sealed class JoinedStore
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
         var content = await CallAsync(expected.Path, store => store.OpenReadAsync(Inside(expected), cancellation));
+        return new Reader(this, Find(expected.Path)!, content);
+    }
+
+    public async ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation)
+    {
+        var content = await CallAsync(expected.Path, store => store.OpenReadbackAsync(Inside(expected), cancellation));
         return new Reader(this, Find(expected.Path)!, content);
     }
 

@@ -43,6 +43,9 @@ public sealed partial class LocalStore
         ValueTask.FromResult(Do(TreePath.Root, () => _chains.Measure(cancellation).Values.Sum(run => run.Bytes), cancellation));
 
     /// <inheritdoc/>
+    public bool StoresDeltas => _options.Writable;
+
+    /// <inheritdoc/>
     public ValueTask<long> ReduceAsync(IReadOnlyList<TreePath> trashPaths, CancellationToken cancellation) =>
         Change(TreePath.Root, () => _chains.Reduce(trashPaths, cancellation), cancellation);
 

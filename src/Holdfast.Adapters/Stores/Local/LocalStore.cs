@@ -10,7 +10,7 @@ namespace Holdfast.Adapters.Stores.Local;
 /// Calls are completed before they return.
 /// </summary>
 public sealed partial class LocalStore
-    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, IVersionReducingStore, ICapacityStore, ILockingStore, IReadbackStore, IMountStore, IProbingStore, IUnusedFileStore, IInterruptedStore, IDividedStore,
+    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IMountStore, IProbingStore, IUnusedFileStore, IInterruptedStore, IDividedStore,
         IFormatCheckingStore
 {
     private readonly LocalTree _tree;

@@ -44,7 +44,7 @@ public sealed record PeerStoreOptions
 }
 
 /// <summary>A read-only share of another node. Identity, supported metadata and content are those of the store there.</summary>
-public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStore
+public sealed class PeerStore : IStore, IMetadataStore, IMountStore
 {
     /// <summary>Before the other node sends a large database that is in use, it copies and checks it: at least so many bytes in a second.</summary>
     private const long SlowestCopy = 10 << 20;
@@ -66,9 +66,6 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
     /// <inheritdoc/>
     public StoreFacts Facts { get; private set; }
 
-    /// <inheritdoc/>
-    public int Parallel => _options.Parallel;
-
     /// <summary>Connects to a share.</summary>
     /// <exception cref="StoreException">The node cannot be reached, or does not have the share.</exception>
     public static async ValueTask<PeerStore> OpenAsync(PeerStoreOptions options, CancellationToken cancellation)
@@ -76,7 +73,7 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
         ArgumentNullException.ThrowIfNull(options);
         var store = new PeerStore(options);
         (store.Facts, store._listsMounts) = PeerFormat.FactsOf(await store.RequestAsync("open", "facts", TreePath.Root, [], cancellation) ?? [], options.Name);
-        store.Facts = store.Facts with { IsPart = options.IsPart };
+        store.Facts = store.Facts with { IsPart = options.IsPart, Server = new(() => options.Parallel) };
         return store;
     }
 
@@ -197,7 +194,7 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
         if (expected.IsUncheckedDatabase) return "&check=none";
         if (_options.Basis is not { } basis) return "";
         var mayBeBlank = !expected.IsSizeUnknown && BlankDatabase.MayBe(expected);
-        if (!mayBeBlank && expected.Size < BlockHashes.From && basis.GetCapability<IRemoteStore>() is not null && expected.Size % DatabaseFiles.SmallestPage != 0) return "";
+        if (!mayBeBlank && expected.Size < BlockHashes.From && basis.Facts.IsRemote && expected.Size % DatabaseFiles.SmallestPage != 0) return "";
         try
         {
             if (await basis.StatAsync(expected.Path, cancellation) is not { IsFile: true } copy) return "";

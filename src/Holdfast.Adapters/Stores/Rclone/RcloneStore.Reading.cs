@@ -24,7 +24,7 @@ internal sealed partial class RcloneStore
             _directories,
             _tree,
             request.Filters,
-            Parallel,
+            Options.Parallel,
             !Facts.MarkerIsNew && !Facts.Uuid.StartsWith(StoreFacts.UnmarkedPrefix, StringComparison.Ordinal),
             text => Options.Note?.Invoke(text)
         );
@@ -112,5 +112,5 @@ internal sealed partial class RcloneStore
     ) =>
         request.Scope.IsAll
             ? [(RcloneItem.Directory(TreePath.Root), true)]
-            : await ScopeEntries.ExamineAsync(request, Parallel, StatAsync, cancellation);
+            : await ScopeEntries.ExamineAsync(request, Options.Parallel, StatAsync, cancellation);
 }

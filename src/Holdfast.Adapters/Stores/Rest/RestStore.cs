@@ -5,10 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores.Rest;
 
 /// <summary>The place of a repository on a REST server. It has only the files of that format, without their times.</summary>
-internal sealed class RestStore(string name, RestStoreOptions options, RestClient client)
-    : IStore,
-        IObjectStore,
-        IRemoteStore
+internal sealed class RestStore(string name, RestStoreOptions options, RestClient client) : IStore, IObjectStore
 {
     private static readonly string[] Folders = ["data", "index", "keys", "locks", "snapshots"];
 
@@ -21,9 +18,10 @@ internal sealed class RestStore(string name, RestStoreOptions options, RestClien
             new Fidelity(),
             MarkerIsNew: false,
             options.Location
-        );
-
-    public int Parallel => options.Parallel;
+        )
+        {
+            Server = new(() => options.Parallel),
+        };
 
     public bool TakesAnyName => false;
 

@@ -20,7 +20,7 @@ internal sealed partial class S3Store
     )
     {
         await DetectGatewayAsync(cancellation);
-        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Parallel);
+        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Server.Parallel);
         var known = request.Known?.Invoke(cancellation);
         if (request.Scope.IsAll)
         {
@@ -206,7 +206,7 @@ internal sealed partial class S3Store
     private ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(ListRequest request, CancellationToken cancellation) =>
         ScopeEntries.ExamineAsync(
             request,
-            Parallel,
+            Server.Parallel,
             async (path, token) =>
             {
                 if (path.IsRoot)

@@ -13,7 +13,7 @@ internal sealed partial class S3Store
             new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, MoveChainFileAsync, Options.SpillDirectory)
         );
 
-    public int ParallelDrops => Parallel;
+    public int ParallelDrops => Server.Parallel;
 
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {

@@ -19,7 +19,6 @@ internal sealed partial class S3Store
         ITrashStore,
         IDirectoryDeletingStore,
         IVersionStore,
-        IReadbackStore,
         IProbingStore,
         IArchivingStore,
         IDividedStore,
@@ -43,7 +42,8 @@ internal sealed partial class S3Store
 
     public bool AreIndependent => true;
 
-    public override int Parallel => _service.Calls.ConcurrencyBetween(Options.Parallel, Options.MaxParallel);
+    protected override StoreServer Server =>
+        new(() => _service.Calls.ConcurrencyBetween(Options.Parallel, Options.MaxParallel));
 
     public Retrieval? Retrieval
     {

@@ -78,7 +78,7 @@ internal sealed partial class SftpStore
     }
 
     /// <remarks>OpenSSH leaves out files that it cannot examine.</remarks>
-    public override bool ListsEveryName => false;
+    protected override StoreServer Server => base.Server with { ListsEveryName = false };
 
     /// <summary>Opens a store. Only <c>.holdfast</c> is created, in a store that may be written to.</summary>
     /// <exception cref="StoreException">

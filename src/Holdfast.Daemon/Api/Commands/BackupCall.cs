@@ -227,7 +227,7 @@ internal static class BackupCall
             throw new UsageException(
                 $"{store.Facts.Location} is a repository in restic's format; add: --password-file FILE"
             );
-        if (store.GetCapability<IEncryptedStore>() is not null && !StoreFacts.IsMarker(store.Facts.Uuid))
+        if (store.Facts.Encryption is not null && !StoreFacts.IsMarker(store.Facts.Uuid))
             await call.Sink.ErrorAsync(
                 "If this is a restic repository, give its key with --password-file instead of --key",
                 cancellation

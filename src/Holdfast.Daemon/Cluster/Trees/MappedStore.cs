@@ -59,6 +59,8 @@ internal abstract class MappedStore : IStore, IMetadataStore
     protected static StoreFacts FactsOf(IStore store, bool isRecorded = false) =>
         store.Facts with
         {
+            // Runs compare its files as those of a local tree.
+            Server = null,
             Fidelity = store.Facts.Fidelity with
             {
                 Owner = true,

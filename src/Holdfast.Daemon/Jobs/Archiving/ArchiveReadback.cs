@@ -23,7 +23,7 @@ internal sealed class ArchiveReadback(IStateDb state, IStore store, SyncPair pai
     public SyncPair Pair => pair;
 
     /// <summary>Number of files that are read at once.</summary>
-    public int Readers => store.GetCapability<IRemoteStore>()?.Parallel ?? LocalReaders;
+    public int Readers => store.Facts.Server?.Parallel ?? LocalReaders;
 
     /// <summary>The hash of a file as it is on the medium; null if it cannot be read, although its store is there.</summary>
     public static async ValueTask<ContentHash?> HashAsync(IStore store, Entry file, HashKind kind)

@@ -191,7 +191,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             store.GetCapability<IRepository>()?.NoteRoom(job.Name, ended.Reasons.HasFlag(RunReasons.FreeSpace));
         var hadDamage = await SettleAsync(run, request, ended, cancellation);
         // Nothing can have expired in a new store. On a server, finding that out takes many round trips.
-        if (store.Facts.MarkerIsNew && ended.Trashed == 0 && store.GetCapability<IRemoteStore>() is not null)
+        if (store.Facts.MarkerIsNew && ended.Trashed == 0 && store.Facts.IsRemote)
             return ended;
         await retention.ClearAsync(job, ended, store, cancellation);
         var freed = await retention.ThinAsync(job, ended, store, cancellation);

@@ -15,7 +15,7 @@ internal sealed class VersionReduction(IStateDb state, TimeProvider time)
     /// <returns>Bytes that were freed.</returns>
     public async Task<long> AfterAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
     {
-        if (!job.CopiesFiles || run.Tally is { Replaces: 0, Removes: 0 } || store.GetCapability<IVersionReducingStore>() is not { } reducing) return 0;
+        if (!job.CopiesFiles || run.Tally is { Replaces: 0, Removes: 0 } || store.GetCapability<IVersionStore>() is not { StoresDeltas: true } reducing) return 0;
         var paths = new List<TreePath>();
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
             if (outcome is { TrashPath: not null, Operation: { Kind: OperationKind.Replace or OperationKind.Remove, Destination: { IsFile: true } was } } && was.Size >= (job.MinDeltaSize ?? DefaultMinSize)) paths.Add(outcome.Operation.Path);
@@ -28,7 +28,7 @@ internal sealed class VersionReduction(IStateDb state, TimeProvider time)
         return freed;
     }
 
-    private async Task<long> ReduceAsync(JobConfig job, RunRecord run, TreePath path, IStore store, IVersionReducingStore reducing, CancellationToken cancellation)
+    private async Task<long> ReduceAsync(JobConfig job, RunRecord run, TreePath path, IStore store, IVersionStore reducing, CancellationToken cancellation)
     {
         var scope = Scope.Of([new ScopeItem(path, false)]);
         var versions = await state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation).Where(version => version.Was is { IsFile: true } && IsAtOwnPlace(version)).ToListAsync(cancellation);

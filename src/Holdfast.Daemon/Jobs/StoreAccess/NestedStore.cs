@@ -21,7 +21,7 @@ internal sealed record NestedStore(string Store, string Directory, string? Store
     /// <summary>A directory of an open store, whether it exists or not.</summary>
     public static NestedStore In(IStore store, string directory)
     {
-        var stored = store.GetCapability<IEncryptedStore>() is { HidesNames: true } encrypted ? encrypted.StoredPath(TreePath.From(directory)).ToString() : null;
+        var stored = store.Facts.Encryption is { HidesNames: true } encrypted ? encrypted.StoredPath(TreePath.From(directory)).ToString() : null;
         return new NestedStore(store.Facts.Name, directory, stored);
     }
 

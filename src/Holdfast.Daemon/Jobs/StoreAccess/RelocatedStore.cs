@@ -15,7 +15,7 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
     public bool OwnsInner { get; init; }
 
     public override T? GetCapability<T>() where T : class =>
-        typeof(T) == typeof(IRemoteStore) ? Inner.GetCapability<T>() : typeof(T) == typeof(IMetadataStore) && Inner.GetCapability<T>() is not null ? this as T : null;
+        typeof(T) == typeof(IMetadataStore) && Inner.GetCapability<T>() is not null ? this as T : null;
 
     public override async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {

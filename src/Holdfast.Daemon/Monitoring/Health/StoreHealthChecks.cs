@@ -91,7 +91,7 @@ internal static class StoreHealthChecks
                 var opened = context.Stores is null
                     ? null
                     : (await context.Stores.FindAsync(store.Name, cancellation)).Store;
-                var id = opened?.GetCapability<IEncryptedStore>() is { } encrypted ? $" with key {encrypted.Key}" : "";
+                var id = opened?.Facts.Encryption is { } encrypted ? $" with key {encrypted.Key}" : "";
                 report.Ok(
                     store.Name,
                     $"encrypted{id}; "
@@ -148,7 +148,7 @@ internal static class StoreHealthChecks
             CheckIdentity(opened);
             // Another process may run as another user, so the store's own directory is left to it. Remote stores do not
             // need this test, and opening them takes requests.
-            if (context.Daemon is not null && opened.GetCapability<IRemoteStore>() is null)
+            if (context.Daemon is not null && !opened.Facts.IsRemote)
                 await (await context.Open(name, true, cancellation)).DisposeAsync();
             // Taking the lock, if only for a moment, would make a run fail that begins just now.
             return await DescribeReadableAsync(opened, cancellation);

@@ -40,11 +40,11 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
         }
         await using var held = store;
         yield return await ReadAsync(store, cancellation);
-        if (store.GetCapability<IEncryptedStore>() is { } encrypted)
+        if (store.Facts.Encryption is { } encrypted)
             yield return Row("encryption", name, Severity.Info, $"encrypted with key {encrypted.Key}, file names {(encrypted.HidesNames ? "included" : "not encrypted")}; the data cannot be read without the key");
         if (!isWritten) yield break;
         // Jobs that only set permissions on a local directory need nothing that is tested here.
-        if (store.GetCapability<IRemoteStore>() is null && !config.IsDestination(name)) yield break;
+        if (!store.Facts.IsRemote && !config.IsDestination(name)) yield break;
         foreach (var row in await WritableAsync(store, cancellation)) yield return row;
         if (store.GetCapability<IRepository>() is { } repository)
         {

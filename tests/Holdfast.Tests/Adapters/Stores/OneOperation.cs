@@ -45,7 +45,7 @@ internal static class OneOperation
     {
         var file = (await WriteAsync(store, "old", size)).Entry;
         begin();
-        await using var reader = readsBack && store.GetCapability<IReadbackStore>() is { } back ? await back.OpenReadbackAsync(file, Cancellation) : await store.OpenReadAsync(file, Cancellation);
+        await using var reader = readsBack ? await store.OpenReadbackAsync(file, Cancellation) : await store.OpenReadAsync(file, Cancellation);
         while (!(await reader.ReadAsync(new byte[100_000], Cancellation)).IsEnd) { }
         await reader.StatAsync(Cancellation);
     }

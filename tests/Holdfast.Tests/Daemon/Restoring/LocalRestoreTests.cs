@@ -98,7 +98,7 @@ public sealed class LocalRestoreTests : IAsyncDisposable
             run = await MirrorAsync();
             await foreach (var outcome in _state.Runs.OutcomesAsync(run.Id, None)) if (outcome.TrashPath is { } place) places.Add(place);
         }
-        await using (var store = await OpenAsync("legacy", true, None)) Assert.NotEqual(0, await store.GetCapability<IVersionReducingStore>()!.ReduceAsync(places, None));
+        await using (var store = await OpenAsync("legacy", true, None)) Assert.NotEqual(0, await store.GetCapability<IVersionStore>()!.ReduceAsync(places, None));
         foreach (var replaces in new[] { 1, 0 })
         {
             var (restore, _) = await new TrashRestore(_state, OpenAsync, NextId, TimeProvider.System).RunAsync(new RestoreRequest { Run = run!.Id }, null, None);

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Tests.Engine.Transferring;
 
 /// <summary>A store behind a network, where a staged file gets its name only once so many ask for theirs.</summary>
-internal sealed class FarStore(IStore inner, int meet) : StoreWrapper(inner), IStagingStore, IRemoteStore
+internal sealed class FarStore(IStore inner, int meet) : StoreWrapper(inner), IStagingStore
 {
     private readonly TaskCompletionSource _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _asking;
@@ -12,7 +12,7 @@ internal sealed class FarStore(IStore inner, int meet) : StoreWrapper(inner), IS
     /// <summary>Awaited before a file is staged.</summary>
     public Func<WriteRequest, Task> BeforeStage { get; init; } = _ => Task.CompletedTask;
 
-    public int Parallel => 4;
+    public override StoreFacts Facts => Inner.Facts with { Server = new(() => 4) };
 
     public override T? GetCapability<T>() where T : class => this as T ?? Inner.GetCapability<T>();
 

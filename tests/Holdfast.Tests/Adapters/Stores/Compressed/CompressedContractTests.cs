@@ -123,7 +123,7 @@ public sealed class CompressedS3Tests : CompressedContract
 }
 
 /// <summary>Content is compressed before it is encrypted.</summary>
-[Abilities((StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.EncryptedStore, LongestName = 130)]
+[Abilities((StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.Encryption, LongestName = 130)]
 public sealed class CompressedEncryptedTests : CompressedContract
 {
     private readonly S3Fixture _fixture = new();

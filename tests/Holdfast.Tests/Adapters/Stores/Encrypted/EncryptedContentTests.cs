@@ -125,7 +125,7 @@ public sealed class EncryptedContentTests
         var made = await store.WriteAsync(new WriteRequest { Wanted = File("new", 3), Content = new BytesReader("new"u8.ToArray()) }, Cancellation);
         Assert.Equal("old"u8.ToArray(), await Bytes(store, old.Entry));
         Assert.Equal("new"u8.ToArray(), await Bytes(store, made.Entry));
-        Assert.Equal(Samples.OtherKey.Id, store.Key);
+        Assert.Equal(Samples.OtherKey.Id, store.Facts.Encryption!.Key);
         var refusal = await Assert.ThrowsAsync<StoreException>(() => Bytes(Open(), made.Entry));
         Assert.Contains($"encrypted with key {Samples.OtherKey.Id}", refusal.Message, StringComparison.Ordinal);
     }

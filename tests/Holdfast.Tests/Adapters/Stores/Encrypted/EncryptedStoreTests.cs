@@ -19,7 +19,7 @@ public abstract class SealedContract : StoreContract
     /// <summary>The abilities of the inner store that are lost if names are encrypted.</summary>
     public const Ability Lost =
         Ability.DirectoryStagingStore | Ability.DividedStore | Ability.MountStore
-        | Ability.UnusedFileStore | Ability.VersionReducingStore | Ability.WatchingStore | Ability.Headers
+        | Ability.UnusedFileStore | Ability.StoresDeltas | Ability.WatchingStore | Ability.Headers
         | Ability.Xattrs | Ability.AccountStore | Ability.PrivilegeStore;
 
     /// <summary>What the store's marker says.</summary>
@@ -35,7 +35,7 @@ public abstract class SealedContract : StoreContract
 
 [Trait("row", "N15")]
 [Abilities(
-    (StoreAbilities.Memory & ~Lost) | Ability.EncryptedStore
+    (StoreAbilities.Memory & ~Lost) | Ability.Encryption
     | Ability.EditInPlace | Ability.MakeUnlistable | Ability.PlantSpecial,
     LongestName = 143)]
 public sealed class SealedMemoryTests : SealedContract
@@ -65,7 +65,7 @@ public sealed class SealedMemoryTests : SealedContract
 
 /// <summary>The same with names as they are, and with listings that do not fit into memory.</summary>
 [Trait("row", "N15")]
-[Abilities((StoreAbilities.Memory & ~Ability.Xattrs) | Ability.EncryptedStore)]
+[Abilities((StoreAbilities.Memory & ~Ability.Xattrs) | Ability.Encryption)]
 public sealed class SealedContentAloneTests : StoreContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
@@ -75,7 +75,7 @@ public sealed class SealedContentAloneTests : StoreContract
 }
 
 [Trait("row", "N15")]
-[Abilities((StoreAbilities.Memory & ~Lost) | Ability.EncryptedStore | Ability.MakeUnlistable, LongestName = 143)]
+[Abilities((StoreAbilities.Memory & ~Lost) | Ability.Encryption | Ability.MakeUnlistable, LongestName = 143)]
 public sealed class SealedLargeListingTests : SealedContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
@@ -89,7 +89,7 @@ public sealed class SealedLargeListingTests : SealedContract
 [Trait("row", "N15")]
 [Trait("user", "any")]
 [Abilities(
-    (StoreAbilities.Local & ~Lost) | Ability.EncryptedStore | Ability.PlantSpecial,
+    (StoreAbilities.Local & ~Lost) | Ability.Encryption | Ability.PlantSpecial,
     AsRoot = StoreAbilities.LocalAsRoot)]
 public sealed class SealedLocalTests : SealedContract
 {
@@ -109,7 +109,7 @@ public sealed class SealedLocalTests : SealedContract
 }
 
 [Trait("row", "N15")]
-[Abilities((StoreAbilities.S3 & ~Lost) | Ability.EncryptedStore, LongestName = 143)]
+[Abilities((StoreAbilities.S3 & ~Lost) | Ability.Encryption, LongestName = 143)]
 public sealed class SealedS3Tests : SealedContract
 {
     private readonly S3Fixture _bench = new();
@@ -118,7 +118,7 @@ public sealed class SealedS3Tests : SealedContract
 }
 
 [Trait("row", "N15")]
-[Abilities((StoreAbilities.Drive & ~Lost) | Ability.EncryptedStore, LongestName = 143)]
+[Abilities((StoreAbilities.Drive & ~Lost) | Ability.Encryption, LongestName = 143)]
 public sealed class SealedDriveTests : SealedContract
 {
     private readonly DriveFixture _bench = new();

@@ -64,7 +64,7 @@ public sealed class IncrementalS3Tests : IncrementalContract
 
 /// <summary>Changes are encrypted like content.</summary>
 [Abilities(
-    (StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.EncryptedStore | Ability.IncrementalStore,
+    (StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.Encryption | Ability.IncrementalStore,
     LongestName = 143)]
 [Trait("lane", "slow")]
 public sealed class IncrementalEncryptedTests : IncrementalContract

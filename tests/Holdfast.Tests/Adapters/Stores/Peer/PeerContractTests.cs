@@ -8,7 +8,7 @@ using Holdfast.TestKit.Stores;
 namespace Holdfast.Tests.Adapters.Stores.Peer;
 
 /// <summary>What every store promises to those who read it, seen from another node. What is written goes to the directory itself.</summary>
-[Abilities(StoreAbilities.Local | Ability.EditInPlace | Ability.PlantSpecial, AsRoot = StoreAbilities.LocalAsRoot)]
+[Abilities(StoreAbilities.Local | Ability.Server | Ability.EditInPlace | Ability.PlantSpecial, AsRoot = StoreAbilities.LocalAsRoot)]
 public sealed class PeerContractTests : StoreContract
 {
     private readonly TempDirectory _directory = new();

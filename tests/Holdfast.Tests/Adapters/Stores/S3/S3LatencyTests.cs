@@ -105,7 +105,7 @@ public sealed class S3LatencyTests
 
         await using var store = await _bucket.OpenAsync(set is { } count ? options with { Parallel = count } : options);
 
-        Assert.Equal(expected, store.Parallel);
+        Assert.Equal(expected, store.Facts.Server!.Parallel);
     }
 
     [Theory]
