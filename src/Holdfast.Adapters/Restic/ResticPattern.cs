@@ -11,6 +11,7 @@ namespace Holdfast.Adapters.Restic;
 public sealed partial class ResticPattern
 {
     private const string AnyNames = "**";
+    private const int MaxVariants = 256;
     private readonly string[] _parts;
 
     private ResticPattern(bool isNegated, string[] parts) => (IsNegated, _parts) = (isNegated, parts);
@@ -18,9 +19,26 @@ public sealed partial class ResticPattern
     /// <summary>Whether it includes what earlier patterns exclude.</summary>
     public bool IsNegated { get; }
 
-    /// <summary>Reads a pattern whose variables are expanded.</summary>
+    /// <summary>Reads a pattern whose variables are expanded, as several if a set has characters that rules cannot have.</summary>
     /// <exception cref="FormatException">No rules have its meaning; the message says why.</exception>
-    public static ResticPattern Parse(string text)
+    public static List<ResticPattern> ParseAll(string text) =>
+        WithAsciiSets(text).Take(MaxVariants + 1).ToList() is { Count: <= MaxVariants } variants
+            ? variants.ConvertAll(Parse)
+            : throw new FormatException($"its sets have more than {MaxVariants} combinations; use '*' for some");
+
+    private static IEnumerable<string> WithAsciiSets(string text)
+    {
+        var set = Token()
+            .Matches(text)
+            .FirstOrDefault(token => token.Value is ['[', ..] && !Ascii.IsValid(token.Value));
+        if (set is null || set.Value.AsSpan().ContainsAny("^-\\"))
+            return [text];
+        return set.Value[1..^1]
+            .EnumerateRunes()
+            .SelectMany(one => WithAsciiSets($"{text[..set.Index]}\\{one}{text[(set.Index + set.Length)..]}"));
+    }
+
+    private static ResticPattern Parse(string text)
     {
         var path = text is ['!', .. var rest] ? rest : text;
         List<string> parts = path.StartsWith('/') ? [] : [AnyNames];
@@ -87,7 +105,7 @@ public sealed partial class ResticPattern
             ['*', ..] => "*",
             ['['] => throw new FormatException(@"'[' is not closed; write '\[' for the character itself"),
             ['[', ..] when !Ascii.IsValid(token.Value) => throw new FormatException(
-                "a set can have only ASCII characters; write one pattern for each of the others"
+                "a range or negated set can have only ASCII characters; list the others one by one"
             ),
             ['[', '!', .. var set] => $@"[\!{set}",
             var other => other,

@@ -286,11 +286,16 @@ internal sealed class SeriesReader(
         var rules = job.Filters.Rules.Select(rule => rule.Text).ToHashSet();
         try
         {
-            var parsed = ResticPattern.Parse(pattern);
+            var parsed = ResticPattern.ParseAll(pattern);
             return (rules.Contains($"- {pattern}") && !pattern.Contains("/**/", StringComparison.Ordinal))
                 || job.Directories.All(source =>
                     rules.IsSupersetOf(
-                        parsed.RulesFor(job.Directory is null ? TreePath.From(source.Key) : TreePath.Root, source.Value)
+                        parsed.SelectMany(one =>
+                            one.RulesFor(
+                                job.Directory is null ? TreePath.From(source.Key) : TreePath.Root,
+                                source.Value
+                            )
+                        )
                     )
                 );
         }

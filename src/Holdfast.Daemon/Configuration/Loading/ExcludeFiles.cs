@@ -29,16 +29,18 @@ internal sealed partial class ExcludeFiles(
             var found = $"'{Shorten.Text(line)}'";
             try
             {
-                var pattern = ResticPattern.Parse(Expand(line));
-                var own = sources.SelectMany(source => pattern.RulesFor(source.Place, source.Directory)).Distinct();
+                var patterns = ResticPattern.ParseAll(Expand(line));
+                var own = patterns.SelectMany(pattern =>
+                    sources.SelectMany(source => pattern.RulesFor(source.Place, source.Directory))
+                );
                 var before = rules.Count;
-                rules.AddRange(own.Select(rule => FilterRule.ParsePattern(rule, $"{place}")));
-                var covered = Array.FindAll(sources, source => pattern.Covers(source.Directory));
+                rules.AddRange([.. own.Distinct().Select(rule => FilterRule.ParsePattern(rule, $"{place}"))]);
+                var covered = Array.FindAll(sources, source => patterns.Exists(one => one.Covers(source.Directory)));
                 foreach (var (_, directory) in covered)
                 {
                     var advice = $"it matches the source {directory} itself, which is saved all the same";
                     var warning = new ConfigError(place, field, found, "a pattern inside the source", advice);
-                    covering.TryAdd(directory, pattern.IsNegated ? null : warning);
+                    covering.TryAdd(directory, patterns[0].IsNegated ? null : warning);
                 }
                 // A service has another home than the shell in which the file was tried.
                 if (rules.Count == before && covered is [] && Variable().IsMatch(line))
@@ -49,7 +51,9 @@ internal sealed partial class ExcludeFiles(
             }
             catch (FormatException problem)
             {
-                errors.Add(new ConfigError(place, field, found, "a pattern of restic", problem.Message));
+                // Without an exclusion more is saved, which must not stop backups and restores. Without an inclusion, less.
+                var (list, cost) = line is ['!', ..] ? (errors, "") : (warnings, "it is ignored, because ");
+                list.Add(new ConfigError(place, field, found, "a pattern of restic", cost + problem.Message));
             }
         }
         warnings.AddRange(covering.Values.OfType<ConfigError>());

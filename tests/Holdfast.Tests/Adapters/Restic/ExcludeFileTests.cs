@@ -24,6 +24,9 @@ public sealed class ExcludeFileTests : IDisposable
         "b/!x",
         "$cash/x",
         "star*/x",
+        "Bücher/x",
+        "Bacher/x",
+        "Böcher/x",
     ];
 
     private readonly RepositoryFixture _repository = new("exclude-file: patterns");
@@ -38,6 +41,8 @@ public sealed class ExcludeFileTests : IDisposable
     [InlineData("data/b\n$$cash\nstar\\*\n./www/../a/b/\n", false)]
     [InlineData("TOP/[c-e]a?a/*\n!**/www\nwww/**/a/**\n", false)]
     [InlineData("**/a/**/b\nw**x\n[!y]x\n\\media\n", false)]
+    [InlineData("B[aäü]cher\n", false)]
+    [InlineData("TOP/data/B*\n!B[üö]cher\n", false)]
     [InlineData("TOP/*/www/**/.env\ndata/b\n*.tmp\n!keep\n/media\ntwo/film\n", true)]
     public async Task Both_programs_save_the_same_files(string patterns, bool isList)
     {
@@ -63,14 +68,20 @@ public sealed class ExcludeFileTests : IDisposable
     [InlineData("$NO_SUCH_VARIABLE/cache", "patterns:2:1", "the variable NO_SUCH_VARIABLE is not set")]
     [InlineData("[ab", "patterns:2:1", "is not closed")]
     [InlineData("./", "patterns:2:1", "it names nothing")]
-    public async Task A_pattern_without_a_meaning_is_an_error(string pattern, string place, string cause)
+    [InlineData("[ä-ü]", "patterns:2:1", "only ASCII")]
+    public async Task A_pattern_without_a_meaning_never_leaves_files_out(string pattern, string place, string cause)
     {
+        Stage.Write("data/cache/file", "content");
         Stage.Write("patterns", $"*.tmp\n{pattern}\n");
+        var ignored = await _repository.RunAsync("config", "validate");
+        await _repository.RunAsync("run");
+        await _repository.AssertSavedAsync();
 
-        var told = await Stage.RunAsync(ExitCode.Usage, "run");
+        Stage.Write("patterns", $"*.tmp\n!{pattern}\n");
+        var refused = await Stage.RunAsync(ExitCode.Usage, "run");
 
-        Assert.Contains(place, told, StringComparison.Ordinal);
-        Assert.Contains(cause, told, StringComparison.Ordinal);
+        Assert.All([ignored, refused], told => Assert.Contains(place, told, StringComparison.Ordinal));
+        Assert.All([ignored, refused], told => Assert.Contains(cause, told, StringComparison.Ordinal));
     }
 
     [Theory]
