@@ -18,6 +18,10 @@ internal sealed class RepositoryLock : IAsyncDisposable
     private static readonly TimeSpan Renewal = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Stale = TimeSpan.FromMinutes(30);
 
+    // For a lock whose process seems to have ended. It may be in a container, or on a machine of the same name, but
+    // would have renewed its lock by then.
+    private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(8);
+
     // The rest is left for clocks that differ, and for the request that follows the check.
     private static readonly TimeSpan Reliable = TimeSpan.FromMinutes(20);
 
@@ -223,14 +227,15 @@ internal sealed class RepositoryLock : IAsyncDisposable
             {
                 return await FindOtherAsync(cancellation);
             }
+            var seemsDead = holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process);
             var isDead =
-                _repository.Note(Notes.AbandonedOf(file.Id)) != 0
-                || (holder.Host == Dns.GetHostName() && holder.Process > 0 && !IsAlive(holder.Process));
-            var isOld = Now - holder.Time > Stale;
+                _repository.Note(Notes.AbandonedOf(file.Id)) != 0 || (seemsDead && holder.Namespace == PidNamespace);
+            var limit = seemsDead && holder.Namespace is "" ? Abandoned : Stale;
+            var isOld = Now - holder.Time > limit;
             // Only the lock of this run tells the time of the store, and the search after it decides.
             if (isOld && now is null && _written == default)
                 continue;
-            var staleAt = isOld ? FindStaleTime(file, now) : holder.Time + Stale;
+            var staleAt = isOld ? FindStaleTime(file, now, limit) : holder.Time + limit;
             if (isDead || staleAt < Now)
             {
                 if (!isKept)
@@ -244,13 +249,13 @@ internal sealed class RepositoryLock : IAsyncDisposable
 
     // The clock of its holder may be behind this one. So it must also be old by the clock of the store, or have been
     // seen here for that long: a holder that is alive replaces its file.
-    private DateTimeOffset FindStaleTime(RepositoryFile file, long? nowInStore)
+    private DateTimeOffset FindStaleTime(RepositoryFile file, long? nowInStore, TimeSpan limit)
     {
         var age = TimeSpan.FromSeconds(nowInStore - file.Stored.Modified ?? 0);
-        if (age > Stale)
+        if (age > limit)
             return DateTimeOffset.MinValue;
         return DateTimeOffset.FromUnixTimeSeconds(_repository.NoteSeen(file.Id, (long)Math.Max(age.TotalSeconds, 0)))
-            + Stale;
+            + limit;
     }
 
     private async Task<Holder> ReadAsync(RepositoryFile file, CancellationToken cancellation)
@@ -265,16 +270,17 @@ internal sealed class RepositoryLock : IAsyncDisposable
                     ),
                     json.Find("exclusive")?.GetBoolean() == true,
                     json.Text("hostname"),
-                    json.Text("pid_namespace") == PidNamespace ? json.Find("pid")?.GetInt32() ?? 0 : 0
+                    json.Find("pid")?.GetInt32() ?? 0,
+                    json.Text("pid_namespace")
                 )
             );
         }
         catch (DamageException)
         {
-            return new Holder(DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified ?? 0), false, "", 0);
+            return new Holder(DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified ?? 0), false, "", 0, "");
         }
     }
 
-    // The process is 0 unless its number means the same here.
-    private sealed record Holder(DateTimeOffset Time, bool IsExclusive, string Host, int Process);
+    // restic names no namespace.
+    private sealed record Holder(DateTimeOffset Time, bool IsExclusive, string Host, int Process, string Namespace);
 }

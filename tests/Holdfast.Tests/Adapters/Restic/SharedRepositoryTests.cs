@@ -488,6 +488,25 @@ public sealed class SharedRepositoryTests : IDisposable
         Assert.Single(_repository.Files("locks"));
     }
 
+    [Theory]
+    [InlineData(int.MaxValue, true)]
+    [InlineData(1, false)]
+    public async Task A_lock_of_restic_goes_early_if_its_process_has_ended_and_a_renewal_is_overdue(
+        int process,
+        bool goes
+    )
+    {
+        _repository.Configure("retries: 1");
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        _repository.AddLock(TimeSpan.FromMinutes(9), process: process, isOfRestic: true);
+
+        var (code, _) = await Stage.TryAsync("run", "backup");
+
+        Assert.Equal(goes, code == ExitCode.Done);
+        Assert.Equal(goes, _repository.Files("locks").Length == 0);
+    }
+
     [Fact]
     public async Task A_run_whose_lock_was_removed_writes_no_snapshot()
     {
