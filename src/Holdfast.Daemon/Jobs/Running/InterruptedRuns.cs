@@ -11,6 +11,12 @@ internal static class InterruptedRuns
     private const int RunsRead = 100;
     private const string Message = "interrupted: the process ended during the run";
 
+    /// <summary>A run as it is shown before its end is recorded.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="isHeld">Whether a process holds the state. If none does, nothing is running.</param>
+    public static RunRecord AsShown(RunRecord run, bool isHeld) =>
+        run.State == RunState.Running && !isHeld ? AsEnded(run) : run;
+
     /// <summary>
     /// Records their end. Only the process that holds the lock of the state may do so, before it starts runs.
     /// </summary>
@@ -34,13 +40,7 @@ internal static class InterruptedRuns
                 ("run", run.Id),
                 ("job", run.Job)
             );
-            var ended = run with
-            {
-                State = RunState.Failed,
-                Ended = time.GetUtcNow(),
-                Reasons = RunReasons.Interrupted,
-                Message = Message,
-            };
+            var ended = AsEnded(run) with { Ended = time.GetUtcNow() };
             await RunLifecycle.AmendAsync(state.Runs, ended);
             if (RunEvents.Ended(ended, recovered: false) is { } happened)
                 events.Publish(happened);
@@ -48,4 +48,12 @@ internal static class InterruptedRuns
         }
         return found;
     }
+
+    private static RunRecord AsEnded(RunRecord run) =>
+        run with
+        {
+            State = RunState.Failed,
+            Reasons = RunReasons.Interrupted,
+            Message = Message,
+        };
 }

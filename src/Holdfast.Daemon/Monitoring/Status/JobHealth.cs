@@ -145,7 +145,8 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
     private bool IsInterrupted => !IsStateHeld && RecordedAsRunning is not null;
 
     /// <summary>The last run that ended.</summary>
-    internal RunRecord? LastEnded => destinations.Select(one => one.Latest).Where(run => run?.Ended is not null).MaxBy(run => run!.Ended);
+    internal RunRecord? LastEnded => destinations.Select(one => one.Latest is { State: RunState.Running } ? one.Past.LatestResult : one.Latest)
+        .Where(run => run?.Ended is not null).MaxBy(run => run!.Ended);
 
     private string State
     {

@@ -117,7 +117,8 @@ internal sealed class StatusReader(
             [
                 .. (await state.Runs.ListAsync(null, RunsShown * 20, cancellation))
                     .Where(run => Series.IsOfJob(run.Job))
-                    .Take(RunsShown),
+                    .Take(RunsShown)
+                    .Select(run => InterruptedRuns.AsShown(run, isHeld)),
             ],
             findings,
             [.. lines.Select(line => line.Sentence)],
