@@ -3,8 +3,11 @@ using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Control;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Running;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Cli;
@@ -31,6 +34,8 @@ internal sealed partial class DaemonFacade
                 StateDirectory = scratch.Path,
                 Flags = new Dictionary<string, string>(),
             };
+            if (backup is { Keys: [], PasswordFile: null })
+                backup = backup with { PasswordFile = await FindResticPasswordAsync(backup, sources, cancellation) };
             var usable = StoreLocation.Load(
                 backup.Location,
                 StoreLocation.Backup,
@@ -69,6 +74,32 @@ internal sealed partial class DaemonFacade
         catch (Exception problem) when (problem is JobException or StateException)
         {
             throw new CommandException(problem is JobException ? ExitCode.Usage : ExitCode.Failed, problem.Message);
+        }
+    }
+
+    // The variable may be set in every shell, so it counts only for a repository.
+    private async Task<string?> FindResticPasswordAsync(
+        BackupChoice backup,
+        ConfigSources sources,
+        CancellationToken cancellation
+    )
+    {
+        if (context.Variable("RESTIC_PASSWORD_FILE") is not { Length: > 0 } file)
+            return null;
+        if (StoreLocation.Fields(backup.Location).Contains(("kind", "rest")))
+            return context.FullPath(file);
+        using var scratch = ScratchDirectory.Make();
+        var plain = StoreLocation.Load(backup.Location, StoreLocation.Backup, sources, [], null);
+        await using var process = OpenTemporary(plain, scratch);
+        try
+        {
+            await using var store = await process.Services.OpenAsync(StoreLocation.Backup, false, cancellation);
+            return await UnopenedRepository.IsAsync(store, cancellation) ? context.FullPath(file) : null;
+        }
+        // The command meets the same error, and reports it.
+        catch (StoreException)
+        {
+            return null;
         }
     }
 }

@@ -162,6 +162,9 @@ internal sealed class RepositoryHistory(
             ) + Repository.Note(Notes.LostSnapshots)
             : 0;
 
+    public async ValueTask<IReadOnlyList<string>> ListSetBackAsync(CancellationToken cancellation) =>
+        Exists ? await Open.Snapshots.ListSetBackAsync(cancellation) : [];
+
     public async ValueTask<IReadOnlyList<Finding>> ReadAsync(
         IStateDb state,
         string? job,

@@ -55,6 +55,40 @@ internal sealed class SnapshotFiles(Repository repository)
         return [.. ReadCached(cached.Except(listed.Keys))];
     }
 
+    /// <summary>The jobs of this machine that have no snapshot as new as a missing one. Changes nothing.</summary>
+    public async Task<List<string>> ListSetBackAsync(CancellationToken cancellation)
+    {
+        var cached = ListCached();
+        var listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
+        var missing = OfJobs(ReadCached(cached.Except(listed.Keys))).ToList();
+        if (missing.Count == 0)
+            return [];
+        // A snapshot gets another id when it is tagged.
+        var present = ReadCached(cached.Intersect(listed.Keys)).ToList();
+        foreach (var file in listed.Values.Where(file => !cached.Contains(file.Id)))
+        {
+            try
+            {
+                present.Add(SnapshotFile.Read(file.Id, await FetchAsync(file, cancellation)));
+            }
+            catch (Exception e) when (RepositoryFiles.IsDamage(e) || e is StoreException { Fault: StoreFault.NotFound })
+            {
+                // It takes the place of none.
+            }
+        }
+        var kept = OfJobs(present).ToLookup(one => one.Own!.Header.Job, one => one.Time);
+        return
+        [
+            .. missing
+                .Where(one => !kept[one.Own!.Header.Job].Any(time => time >= one.Time))
+                .Select(one => one.Own!.Header.Job)
+                .Distinct(),
+        ];
+
+        IEnumerable<SnapshotFile> OfJobs(IEnumerable<SnapshotFile> snapshots) =>
+            snapshots.Where(one => one.Own is not null && one.Host == repository.Host);
+    }
+
     /// <summary>Writes a snapshot.</summary>
     public async Task WriteAsync(SnapshotFile snapshot, CancellationToken cancellation)
     {
@@ -183,7 +217,7 @@ internal sealed class SnapshotFiles(Repository repository)
                 return SnapshotFile.Read(id, known);
             if (file is null)
                 return null;
-            var text = repository.Key.OpenFile((await repository.Files.ReadAsync(file, cancellation)).Span);
+            var text = await FetchAsync(file, cancellation);
             var snapshot = SnapshotFile.Read(id, text);
             repository.Index.Put(CachedKind.Snapshot, id.Bytes, text.Span);
             return snapshot;
@@ -202,6 +236,9 @@ internal sealed class SnapshotFiles(Repository repository)
             return null;
         }
     }
+
+    private async Task<ReadOnlyMemory<byte>> FetchAsync(RepositoryFile file, CancellationToken cancellation) =>
+        repository.Key.OpenFile((await repository.Files.ReadAsync(file, cancellation)).Span);
 
     private HashSet<ObjectId> ListCached() =>
         [.. repository.Index.ListKeys(CachedKind.Snapshot).Select(key => ObjectId.From(key))];

@@ -219,7 +219,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
         var isInJob = Only is null || _snapshots.Keys.Any(pair => !Series.HasDeletedFiles(pair.Job));
         if (isInJob && _operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
-            _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+            _notes.Add("If the source still has it, delete or exclude it there, or it is saved again");
     }
 
     // restic, and jobs with 'databases: as-files', save the log of a database as a file of its own.

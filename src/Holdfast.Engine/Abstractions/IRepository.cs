@@ -66,6 +66,9 @@ public interface IRepository
     /// </summary>
     ValueTask<long> StampLossesAsync(CancellationToken cancellation);
 
+    /// <summary>The jobs of this machine whose newest snapshot was removed since the repository was last read.</summary>
+    ValueTask<IReadOnlyList<string>> ListSetBackAsync(CancellationToken cancellation);
+
     /// <summary>Brings the record in the state up to date.</summary>
     /// <param name="state">The state.</param>
     /// <param name="job">The job that is about to run; null for none.</param>

@@ -48,6 +48,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of the note that a run has created a repository.</summary>
     public const string NewRepository = "new-repository";
 
+    /// <summary>One of several sources could not be read.</summary>
+    public const string SourceFailed = "source-failed";
+
     /// <summary>Code of the finding that a job does not take over what restic excluded.</summary>
     public const string ResticExcludes = "restic-excludes";
 

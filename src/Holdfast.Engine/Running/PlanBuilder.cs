@@ -200,7 +200,7 @@ internal sealed class PlanBuilder : IPlanSink
             Counts.Unexamined++;
             var advice = failure.Advice ?? "what was saved of it is kept, and the other sources are saved";
             var message = $"this source was not saved: {failure.Cause}";
-            Report(new Finding("source-failed", Severity.Error, TreePath.From(failure.Store), message, advice) { IsUnsaved = true });
+            Report(new Finding(Finding.SourceFailed, Severity.Error, TreePath.From(failure.Store), message, advice) { IsUnsaved = true });
         }
         foreach (var rule in _request is { PlanOnly: true } ? _request.Filters.Rules : [])
         {

@@ -118,7 +118,7 @@ internal sealed class SyncSteps(
         _failedBefore = await state.Views.OperationsAsync(new(_run.Id, OutcomeKind.Failed, null, 0, 1), cancellation)
             is [var failed]
             ? failed.Operation.Path
-            : null;
+            : await FindUnplannedAsync(cancellation);
         _run = _run with { Tally = _run.Tally with { Failed = 0, Changed = 0, Skipped = 0 } };
         var plan = new StoredPlan(state, request, pair);
         if (request.Source is not null)
@@ -126,6 +126,21 @@ internal sealed class SyncSteps(
         var approved = await HeldPlan.FindAsync(state, request, plan, [], cancellation);
         await approved.FitAsync(request.MayEmptyRecent, cancellation);
         return approved;
+    }
+
+    // What the scan of a backup could not take into its plan is known only from its findings.
+    private async Task<TreePath?> FindUnplannedAsync(CancellationToken cancellation)
+    {
+        if (!request.IsBackup)
+            return null;
+        var filter = FindingFilter.Open with { Job = request.FindingsJob };
+        return (await state.Findings.ListAsync(filter, int.MaxValue, cancellation))
+            .Select(known => known.Finding)
+            .FirstOrDefault(one =>
+                one.Store == request.Destination.Facts.Name
+                && one.Code is Finding.Unlisted or Finding.Conflict or Finding.NotCopied or Finding.SourceFailed
+            )
+            ?.Path;
     }
 
     /// <summary>Checks the plan, and returns what guards have against it.</summary>
@@ -480,6 +495,13 @@ internal sealed class SyncSteps(
             !isFull ? await UnreportedChanges.JudgeAsync(state, request, pair!, cancellation)
             : plan!.SawChanges || Recorder.SawChanges ? Consistency.Changing
             : Consistency.Exact;
+        // An approved first run has all that its scan found, but the source may have changed since.
+        if (
+            plan is null
+            && request is { IsBackup: true, Run.WasFull: true }
+            && (await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation)).All(one => one.Run == run.Id)
+        )
+            (isFull, consistency) = (true, Consistency.Changing);
         if (plan is null || request is not { Missed: { } missed, Claim: null })
         {
             await state.Snapshots.EndAsync(

@@ -23,6 +23,9 @@ internal sealed class BackupFixture : IDisposable
 
     public TestTime Time { get; }
 
+    /// <summary>Further variables of the commands.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public void Dispose() => _directory.Dispose();
 
     public void Configure(string job, string store = "", string jobs = "") => File.WriteAllText(Place("holdfast.yaml"), $$"""
@@ -94,7 +97,7 @@ internal sealed class BackupFixture : IDisposable
         Time.Advance(TimeSpan.FromMilliseconds(1));
         var context = new CommandContext
         {
-            Out = output, Error = output, In = TextReader.Null, Environment = new Dictionary<string, string> { ["HOME"] = _directory.Path }, WorkingDirectory = _directory.Path, Time = Time,
+            Out = output, Error = output, In = TextReader.Null, Environment = new Dictionary<string, string>(Variables) { ["HOME"] = _directory.Path }, WorkingDirectory = _directory.Path, Time = Time,
         };
         var code = await Application.RunAsync(["--config", Place("holdfast.yaml"), "--state", Place("state"), .. arguments], context, TestContext.Current.CancellationToken);
         return ((ExitCode)code, output.ToString());

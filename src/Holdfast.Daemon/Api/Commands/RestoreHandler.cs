@@ -32,6 +32,8 @@ internal static class RestoreHandler
             return await LoadHandler.RunAsync(call, request with { Store = from ?? request.Store }, target, cancellation);
         if (call.Has("backup") && call.Option("to") is not ['/', ..])
             throw new UsageException("restore: --backup requires a directory to restore to, with a slash in its name, such as: --to ./back");
+        if (call.Option("to") is [not '/', ..] name && !name.Contains(':', StringComparison.Ordinal) && services.Config.FindStore(name) is null)
+            throw new UsageException($"restore: there is no store '{name}' in {services.Config.File}; for a directory, write: --to ./{name}");
         if (IsContentOnly(call, request)) request = request with { Top = request.Path };
         return request.Store is null ? await RestoreAsync(call, request, from, call.Option("to"), cancellation)
             : await NestedSources.RestoreAsync(call, request, from, cancellation);

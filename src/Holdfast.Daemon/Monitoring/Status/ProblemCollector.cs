@@ -72,7 +72,7 @@ internal sealed class ProblemCollector(
             .ToArray();
 
         // Stores come before jobs, which wait for those that are disconnected.
-        var examined = stores is null ? [] : await ExamineAsync(stores, cancellation);
+        var examined = stores is null ? [] : await ExamineAsync(stores, isWatched: daemon is not null, cancellation);
         var reader = new JobHealthReader(config, state, unavailableStores)
         {
             Daemon = daemon,
@@ -93,6 +93,7 @@ internal sealed class ProblemCollector(
             .. examined.Select(store =>
                 store.Space(config, Reported(ProblemCodes.DiskThreshold, store.Store.Name)?.Severity)
             ),
+            .. examined.SelectMany(store => store.Losses()),
             .. jobs.SelectMany(job => job.Problems),
         ];
         var problems = computed
@@ -148,7 +149,11 @@ internal sealed class ProblemCollector(
     private HealthProblem OfConfiguration(Severity severity, string message, string remedy) =>
         new(ProblemCodes.ConfigNotApplied, config.File, severity, message, remedy) { Summary = message };
 
-    private async Task<List<StoreHealth>> ExamineAsync(OpenStores stores, CancellationToken cancellation)
+    private async Task<List<StoreHealth>> ExamineAsync(
+        OpenStores stores,
+        bool isWatched,
+        CancellationToken cancellation
+    )
     {
         await unavailableStores.LoadAsync(state.Events, cancellation);
         var examined = new List<StoreHealth>();
@@ -157,10 +162,14 @@ internal sealed class ProblemCollector(
             var error = await StorePresence.LookAsync(store, stores, unavailableStores, cancellation);
             var opened = error is null ? (await stores.FindAsync(store.Name, cancellation)).Store : null;
             Capacity? capacity = null;
+            IReadOnlyList<string> setBack = [];
             try
             {
                 if (opened?.GetCapability<ICapacityStore>() is { } disk)
                     capacity = await disk.CapacityAsync(cancellation);
+                // A daemon notices that by itself, and starts a run.
+                if (!isWatched && opened?.GetCapability<IRepository>() is { } repository)
+                    setBack = await repository.ListSetBackAsync(cancellation);
             }
             catch (StoreException e)
             {
@@ -168,7 +177,13 @@ internal sealed class ProblemCollector(
             }
             var isAbsent = error is not null && store.Removable && StorePresence.IsAbsence(error);
             var absence = isAbsent ? unavailableStores.Find(store.Name) : null;
-            examined.Add(new(store, error, absence, capacity) { Facts = opened?.Facts });
+            examined.Add(
+                new(store, error, absence, capacity)
+                {
+                    Facts = opened?.Facts,
+                    SetBack = [.. setBack.Where(job => config.FindJob(job) is not null)],
+                }
+            );
         }
         return examined;
     }

@@ -17,6 +17,18 @@ internal sealed record StoreHealth(StoreConfig Store, StoreException? Error, Abs
     /// <summary>The store that is connected; null if it is not known, or cannot be used.</summary>
     public StoreFacts? Facts { get; init; }
 
+    /// <summary>The jobs whose newest snapshot something else has removed since their last run.</summary>
+    public IReadOnlyList<string> SetBack { get; init; } = [];
+
+    /// <summary>A problem for each of those.</summary>
+    public IEnumerable<HealthProblem> Losses() =>
+        from job in SetBack
+        let message = $"its newest snapshot in {Store.Name} was removed by another program"
+        select new HealthProblem(Finding.LostSnapshots, job, Severity.Warning, message, $"holdfast run {job}")
+        {
+            Summary = $"Job {job}: {message}",
+        };
+
     /// <summary>Null while the store can be used. A removable one may be disconnected until <c>max-away</c>.</summary>
     public HealthProblem? Availability(DateTimeOffset now)
     {
