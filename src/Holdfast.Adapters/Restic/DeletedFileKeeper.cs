@@ -57,7 +57,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         {
             try
             {
-                (_later, _isAllGone) = (layout.MovesAfter(file), next is null);
+                (_later, _isAllGone) = (await layout.FindMovesAfterAsync(file, cancellation), next is null);
                 var successor = next is null ? null : await layout.ConvertAsync(next, cancellation);
                 var old = await layout.ConvertAsync(file, cancellation);
                 root.Draft = await AddAsync(TreePath.Root, root, old, successor, default, cancellation) ?? root.Draft;
@@ -189,10 +189,23 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     private async Task<bool> IsGoneAsync(TreePath inSnapshot, bool isDirectory, CancellationToken cancellation)
     {
         var path = inSnapshot.Rebase(_top, TreePath.Root);
-        return _isAllGone
-            || await HasGoneRowAsync(path, isDirectory, cancellation)
-            || (_later.Count > 0 && await HasGoneRowAsync(SourceMove.Retrace(path, _later), isDirectory, cancellation));
+        if (_isAllGone || await HasGoneRowAsync(path, isDirectory, cancellation))
+            return true;
+        var former = SourceMove.Retrace(path, _later);
+        if (former == path || former.IsRoot)
+            return false;
+        // Its row stayed behind, where another source may have replaced it.
+        return await HasGoneRowAsync(former, isDirectory, cancellation)
+            || (
+                await IsPresentAsync(TreePath.Trusted(former.Top.ToArray()), cancellation)
+                && !await IsPresentAsync(path, cancellation)
+            );
     }
+
+    private ValueTask<bool> IsPresentAsync(TreePath path, CancellationToken cancellation) =>
+        state
+            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            .AnyAsync(row => row.Path == path && row.GoneAt == 0, cancellation);
 
     private ValueTask<bool> HasGoneRowAsync(TreePath path, bool isDirectory, CancellationToken cancellation) =>
         state

@@ -19,14 +19,23 @@ internal sealed class TreeLayout(
 )
 {
     /// <summary>The moves that a snapshot has not made.</summary>
-    public List<SourceMove> MovesAfter(SnapshotFile file) =>
-        [.. moves.Where(move => move.At > file.Time.ToUnixTimeSeconds())];
+    /// <exception cref="DamageException">A tree cannot be read.</exception>
+    public async Task<List<SourceMove>> FindMovesAfterAsync(SnapshotFile file, CancellationToken cancellation)
+    {
+        var second = file.Time.ToUnixTimeSeconds();
+        if (file.Own is null || moves.All(move => move.At != second))
+            return [.. moves.Where(move => move.At > second)];
+        // Within one second, only its own record tells the order.
+        var top = (await SnapshotTop.FindAsync(reader, file, cancellation, sawDamage)).Node;
+        var made = NodeRows.ToRow(TreePath.Root, top, default)?.Extra?.Names?.Moves ?? [];
+        return [.. moves.Where(move => move.At >= second).Except(made)];
+    }
 
     /// <summary>The root of the tree.</summary>
     /// <exception cref="DamageException">A tree cannot be read.</exception>
     public async Task<Node> ConvertAsync(SnapshotFile file, CancellationToken cancellation)
     {
-        var later = MovesAfter(file);
+        var later = await FindMovesAfterAsync(file, cancellation);
         if (later.Count == 0 && file.Path == current.Path)
             return await RootOfAsync(file, cancellation);
         var top = (await SnapshotTop.FindAsync(reader, file, cancellation, sawDamage)).Node;

@@ -124,6 +124,43 @@ public sealed class ListLayoutTests : IDisposable
         await _repository.ResticAsync("check", "--read-data");
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3600)]
+    public async Task Deleted_files_stay_with_their_source_when_one_with_their_names_joins(int seconds)
+    {
+        _repository.Configure("keep: { last: 1 }");
+        Stage.Write("data/f", "1");
+        Stage.Write("data/two/same", "of data");
+        Stage.Write("data/two/other", "of data");
+        Stage.Write("two/same", "of two");
+        Stage.Time.Advance(TimeSpan.FromMilliseconds(1000 - Stage.Time.GetUtcNow().Millisecond));
+        await RunAsync();
+        File.Delete(Stage.Place("data/two/same"));
+        File.Delete(Stage.Place("data/two/other"));
+        await RunAsync();
+        Configure("two", "keep: { last: 1 }");
+        await RunAsync();
+        for (var day = 2; day <= 5; day++)
+        {
+            Stage.Write("data/f", $"{day}");
+            await Stage.DayAsync();
+        }
+
+        _repository.LoseState();
+
+        Assert.Equal(
+            ["data/f=5", "data/two/other=of data", "data/two/same=of data", "two/same=of two"],
+            await _repository.RestoreAsync("--everything")
+        );
+
+        Task RunAsync()
+        {
+            Stage.Time.Advance(TimeSpan.FromSeconds(seconds));
+            return _repository.RunAsync("run");
+        }
+    }
+
     [Fact]
     public async Task A_source_that_restic_has_removed_costs_no_other_one()
     {
