@@ -109,7 +109,14 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
                 await ForgetLostAsync(request, cancellation);
             var pair = await records.RecoverAsync(cancellation);
             var widened = request with { Scope = await WithGoneAsync(request, pair, cancellation) };
-            return await steps(new SyncSteps(state, widened, lifecycle, records, pair, time) { Doubt = doubt });
+            var checkpoints = new Checkpoints(state, request, pair, time);
+            return await steps(
+                new SyncSteps(state, widened, lifecycle, records, pair, time)
+                {
+                    Doubt = doubt,
+                    Checkpoints = checkpoints,
+                }
+            );
         }
     }
 

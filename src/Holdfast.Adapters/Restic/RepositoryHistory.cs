@@ -118,13 +118,14 @@ internal sealed class RepositoryHistory(
     public async ValueTask<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
         IStateDb state,
         string job,
+        Func<string, string> resolve,
         CancellationToken cancellation
     )
     {
         if (!Exists)
             return null;
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
-        return await ReaderOf(state).FindPredecessorAsync(job, cancellation);
+        return await ReaderOf(state).FindPredecessorAsync(job, resolve, cancellation);
     }
 
     public async ValueTask<IReadOnlyList<string>> ListOtherHostsAsync(IStateDb state, CancellationToken cancellation)

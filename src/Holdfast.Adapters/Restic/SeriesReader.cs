@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.Adapters.Restic.Format;
 using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -83,6 +84,7 @@ internal sealed class SeriesReader(
     /// <summary>See <see cref="IRepository.FindPredecessorAsync"/>.</summary>
     public async Task<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
         string job,
+        Func<string, string> resolve,
         CancellationToken cancellation
     )
     {
@@ -119,7 +121,7 @@ internal sealed class SeriesReader(
                 var directory = TreePath.FromAbsolute(location);
                 var inner = counted.Where(one => one.Directory.IsBelow(directory)).Sum(one => one.Files);
                 var top = SourceList.Is(list) ? TreePath.From(name) : TreePath.Root;
-                var tree = await FindTreeAsync(pair, directory, top, cancellation);
+                var tree = await FindTreeAsync(pair, series.Last, location, top, resolve, cancellation);
                 var files = (tree is null ? 0 : await CountFilesAsync(tree, cancellation)) - inner;
                 trees.AddRange(tree is null ? [] : [tree]);
                 counted.Add((directory, files));
@@ -135,8 +137,10 @@ internal sealed class SeriesReader(
     // What a series has of the directory of a source. Its snapshots can be of more than that, or of less.
     private async Task<EarlierTree?> FindTreeAsync(
         SyncPair pair,
-        TreePath wanted,
+        SnapshotFile last,
+        string source,
         TreePath inJob,
+        Func<string, string> resolve,
         CancellationToken cancellation
     )
     {
@@ -145,10 +149,19 @@ internal sealed class SeriesReader(
             .FirstOrDefaultAsync(cancellation);
         if (top?.Extra?.Names?.Location is not ['/', ..] location)
             return null;
-        var saved = TreePath.FromAbsolute(location);
-        return wanted.IsIn(saved) ? new EarlierTree(inJob, pair, wanted.Rebase(saved, TreePath.Root))
-            : saved.IsBelow(wanted) ? new EarlierTree(saved.Rebase(wanted, inJob), pair, TreePath.Root)
-            : null;
+        if ((Match(source, location) ?? Match(resolve(source), resolve(location))) is not { } tree)
+            return null;
+        var asSaved = $"{location.TrimEnd('/')}/{tree.InSeries.Utf8}";
+        var rules = last.Excludes.Reverse().SelectMany(pattern => RulesOf(pattern, tree.InJob, asSaved) ?? []);
+        return tree with { Patterns = new FilterSet(rules) };
+
+        EarlierTree? Match(string ofJob, string ofSeries)
+        {
+            var (wanted, saved) = (TreePath.FromAbsolute(ofJob), TreePath.FromAbsolute(ofSeries));
+            return wanted.IsIn(saved) ? new EarlierTree(inJob, pair, wanted.Rebase(saved, TreePath.Root))
+                : saved.IsBelow(wanted) ? new EarlierTree(saved.Rebase(wanted, inJob), pair, TreePath.Root)
+                : null;
+        }
     }
 
     private async Task<long> CountFilesAsync(EarlierTree tree, CancellationToken cancellation)
@@ -284,25 +297,25 @@ internal sealed class SeriesReader(
     private static bool Follows(RepositoryJob job, string pattern)
     {
         var rules = job.Filters.Rules.Select(rule => rule.Text).ToHashSet();
+        return (rules.Contains($"- {pattern}") && !pattern.Contains("/**/", StringComparison.Ordinal))
+            || job.Directories.All(source =>
+                RulesOf(pattern, job.Directory is null ? TreePath.From(source.Key) : TreePath.Root, source.Value)
+                    is { } wanted
+                && wanted.TrueForAll(rule => rules.Contains(rule.Text))
+            );
+    }
+
+    // Null if no rules have its meaning.
+    private static List<FilterRule>? RulesOf(string pattern, TreePath place, string directory)
+    {
         try
         {
-            var parsed = ResticPattern.ParseAll(pattern);
-            return (rules.Contains($"- {pattern}") && !pattern.Contains("/**/", StringComparison.Ordinal))
-                || job.Directories.All(source =>
-                    rules.IsSupersetOf(
-                        parsed.SelectMany(one =>
-                            one.RulesFor(
-                                job.Directory is null ? TreePath.From(source.Key) : TreePath.Root,
-                                source.Value
-                            )
-                        )
-                    )
-                );
+            var rules = ResticPattern.ParseAll(pattern).SelectMany(one => one.RulesFor(place, directory));
+            return [.. rules.Select(rule => FilterRule.ParsePattern(rule, "restic"))];
         }
         catch (FormatException)
         {
-            // No rules have its meaning.
-            return false;
+            return null;
         }
     }
 

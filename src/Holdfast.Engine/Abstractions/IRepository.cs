@@ -13,7 +13,11 @@ public sealed record SavedPath(SyncPair Pair, TreePath Path, long Since = 0, lon
 /// <param name="InJob">Its path in the job.</param>
 /// <param name="Pair">The series.</param>
 /// <param name="InSeries">Its path there.</param>
-public sealed record EarlierTree(TreePath InJob, SyncPair Pair, TreePath InSeries);
+public sealed record EarlierTree(TreePath InJob, SyncPair Pair, TreePath InSeries)
+{
+    /// <summary>The patterns that restic has recorded with its last snapshot, for paths of the job.</summary>
+    public FilterSet Patterns { get; init; } = FilterSet.Empty;
+}
 
 /// <summary>The result of the check of a repository.</summary>
 /// <param name="Damage">Its damaged files.</param>
@@ -44,10 +48,15 @@ public interface IRepository
     ValueTask<SnapshotGaps?> FindGapsAsync(string run, CancellationToken cancellation);
 
     /// <summary>What saved the sources of a job before its first run: a job of that name on another machine, or restic.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="job">The job.</param>
+    /// <param name="resolve">Returns where a path of this machine leads. The programs may name a directory differently.</param>
+    /// <param name="cancellation">Cancels the call.</param>
     /// <returns>Null for nothing. The trees are those in which restic has saved the sources on this machine.</returns>
     ValueTask<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
         IStateDb state,
         string job,
+        Func<string, string> resolve,
         CancellationToken cancellation
     );
 

@@ -298,7 +298,7 @@ public static class PlanGuard
     {
         var named = entries.Take((int)FewFiles).Select(one => $"{one.Path} ({HumanFormat.Bytes(one.Bytes)})");
         var more = entries.Count > FewFiles ? $" and {HumanFormat.Count(entries.Count - FewFiles)} more" : "";
-        var message = $"this is the first run, and it would save what restic has left out: {string.Join(", ", named)}{more}. "
+        var message = $"this is the first run over its source, and it would save what restic has left out: {string.Join(", ", named)}{more}. "
             + "Nothing was changed. Exclude these in the job, or approve the run";
         return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
     }
@@ -308,7 +308,7 @@ public static class PlanGuard
         var named = mounts.Take((int)FewFiles).Select(mount => mount.IsSkippedMount
             ? $"{mount.Path} is another file system, which needs 'mounts: include' on the source"
             : $"{mount.Path} is empty, as if its disk was not mounted");
-        var message = $"this is the first run, and it would lack files that restic has saved: {string.Join("; ", named)}{(mounts.Count > FewFiles ? "; and more" : "")}. "
+        var message = $"this is the first run over its source, and it would lack files that restic has saved: {string.Join("; ", named)}{(mounts.Count > FewFiles ? "; and more" : "")}. "
             + "Nothing was changed. If that is intended, approve the run";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }

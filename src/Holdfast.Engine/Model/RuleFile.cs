@@ -14,7 +14,7 @@ public enum RuleSyntax : byte
     /// <summary>A <c>CACHEDIR.TAG</c>, which excludes everything beside it.</summary>
     Cache,
 
-    /// <summary>A file with any content, which excludes everything beside it.</summary>
+    /// <summary>A file that excludes everything beside it. As <c>NAME:TEXT</c>, only if it begins with that text.</summary>
     Marker,
 }
 
@@ -36,6 +36,14 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
         ("dir-merge,marker ", RuleSyntax.Marker),
     ];
 
+    /// <summary>Their name without the text of a marker.</summary>
+    public string FileName => Syntax == RuleSyntax.Marker ? Name.Split(':')[0] : Name;
+
+    private string Header =>
+        Syntax == RuleSyntax.Cache ? "Signature: 8a477f597d28d172789f06886806bc55"
+        : Name.Split(':', 2) is [_, var text] ? text
+        : "";
+
     /// <summary>The rule that stands for them.</summary>
     public string Text => Array.Find(Words, one => one.Syntax == Syntax).Word + Name;
 
@@ -54,8 +62,12 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
     /// <summary>Whether a text is the name of a file, without a directory.</summary>
     public static bool IsName(string name) => name is not ("" or "." or "..") && !name.AsSpan().ContainsAny('/', '\0');
 
-    /// <summary>Whether a text is such a name, without wildcards.</summary>
-    public static bool IsMarker(string name) => IsName(name) && !name.AsSpan().ContainsAny("*?[");
+    /// <summary>Whether a text is such a name without wildcards, which a colon and one line of text may follow.</summary>
+    public static bool IsMarker(string text) =>
+        text.Split(':')[0] is var name
+        && IsName(name)
+        && !name.AsSpan().ContainsAny("*?[")
+        && !text.AsSpan().ContainsAny('\n', '\0');
 
     /// <summary>Whether a line is one of rsync's rules other than include and exclude.</summary>
     public static bool IsOtherRule(string line) =>
@@ -110,8 +122,8 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
     {
         if (Syntax is RuleSyntax.Cache or RuleSyntax.Marker)
         {
-            return Syntax == RuleSyntax.Marker || content.StartsWith("Signature: 8a477f597d28d172789f06886806bc55"u8)
-                ? [FilterRule.Parse($"+ /{Name}", origin), FilterRule.Parse("- *", origin)]
+            return content.StartsWith(Encoding.UTF8.GetBytes(Header))
+                ? [FilterRule.Parse($"+ /{FileName}", origin), FilterRule.Parse("- *", origin)]
                 : [];
         }
         var rules = new List<FilterRule>();

@@ -35,7 +35,7 @@ public sealed class RuleTree(Func<RuleFile, TreePath, List<FilterRule>> read)
         if (Interlocked.Increment(ref _kept) % MaxKept == 0)
             _levels.Clear();
         var above = directory.IsRoot ? null : LevelOf(file, directory.Parent);
-        var rules = read(file, directory.Child(Encoding.UTF8.GetBytes(file.Name)));
+        var rules = read(file, directory.Child(Encoding.UTF8.GetBytes(file.FileName)));
         var start = directory.IsRoot ? 0 : directory.Bytes.Length + 1;
         return _levels[(file, directory)] = rules.Count == 0 ? above : new Level(rules, start, above);
     }

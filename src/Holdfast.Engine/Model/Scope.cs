@@ -50,7 +50,7 @@ public sealed class Scope
     public Scope Under(FilterSet filters)
     {
         ArgumentNullException.ThrowIfNull(filters);
-        var names = filters.Rules.Select(rule => rule.File?.Name).OfType<string>().Select(TreePath.From).ToList();
+        var names = filters.Rules.Select(rule => rule.File?.FileName).OfType<string>().Select(TreePath.From).ToList();
         if (Items is null || names.Count == 0) return this;
         var files = Items.Where(item => !item.Path.IsRoot && names.Exists(name => item.Path.Name.SequenceEqual(name.Bytes)));
         return Of(Items.Concat(files.Select(file => new ScopeItem(file.Path.Parent, true))));
@@ -66,7 +66,7 @@ public sealed class Scope
 
         bool MayCount(TreePath path) =>
             path.IsRoot || (filters.DecideFromRoot(path.Parent, true).Included
-                && (filters.Decide(path, false).Included || filters.Decide(path, true).Included || filters.Rules.Any(rule => rule.File?.Name == TreePath.Show(path.Name))));
+                && (filters.Decide(path, false).Included || filters.Decide(path, true).Included || filters.Rules.Any(rule => rule.File?.FileName == TreePath.Show(path.Name))));
     }
 
     /// <summary>

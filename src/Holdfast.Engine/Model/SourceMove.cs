@@ -33,6 +33,10 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
         )
         select isWider ? new SourceMove(was.Top, inner, at) : new SourceMove(inner, one.Top, at);
 
+    /// <summary>The directories of the sources that have joined a job.</summary>
+    public static IEnumerable<TreePath> Added(RecordedSource before, RecordedSource now) =>
+        TopsOf(now).ExceptBy(TopsOf(before).Select(was => was.Location), one => one.Location).Select(one => one.Top);
+
     /// <summary>Whether the location of a source is in a directory.</summary>
     public static bool IsInside(string location, string directory) => Below(location, directory) is not null;
 

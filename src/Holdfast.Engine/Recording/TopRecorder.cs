@@ -85,6 +85,18 @@ public sealed class TopRecorder
             ? await FindNestedAsync(state, pair, source, known, 0, cancellation)
             : [];
 
+    /// <summary>The directories of the sources that no run has recorded yet, beside others that one has.</summary>
+    public static async ValueTask<List<TreePath>> FindAddedAsync(
+        IStateDb state,
+        SyncPair pair,
+        StoreFacts source,
+        CancellationToken cancellation
+    ) =>
+        await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
+            is { Extra.Names: { } known }
+            ? [.. SourceMove.Added(known, known with { Location = source.Location, List = source.Name })]
+            : [];
+
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>
     /// <param name="announced">Rows that follow, and may be recorded by the recovery after a crash.</param>

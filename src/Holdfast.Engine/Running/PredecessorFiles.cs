@@ -1,16 +1,70 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Engine.Running;
 
-/// <summary>Finds how the first run of a job would differ from what restic has saved of its source.</summary>
+/// <summary>Finds how the first run over a source would differ from what restic has saved of it.</summary>
 internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
 {
     private const int MaxNamed = 10;
 
+    /// <summary>Compares the sources that a run saves for the first time; null if nothing has saved them before.</summary>
+    public static async Task<(Predecessor Found, List<Finding> Findings)?> CompareAsync(
+        IStateDb state,
+        RunRequest request,
+        SyncPair pair,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            request is not { EmptiesSource: false, IsReadOnly: false, Source: { } source }
+            || request.Destination.GetCapability<IRepository>() is not { } repository
+        )
+            return null;
+        var isFirst = pair.Entries == 0;
+        var added = isFirst
+            ? [TreePath.Root]
+            : await TopRecorder.FindAddedAsync(state, pair, source.Facts, cancellation);
+        Func<string, string> resolve = path => source.GetCapability<IAccountStore>()?.Resolve(path) ?? path;
+        if (
+            added is []
+            || await repository.FindPredecessorAsync(state, request.Run.Job, resolve, cancellation)
+                is not var (found, trees)
+        )
+            return null;
+        // The other guards compare the rest of the job with its own record.
+        if (!isFirst)
+            found = new Predecessor(null, 0)
+            {
+                Sources = found.Sources.Where(one => request.Scope.IsAll && added.Contains(one.Key)).ToDictionary(),
+            };
+        var earlier = new PredecessorFiles(state, request, [.. trees.Where(tree => added.Exists(tree.InJob.IsIn))]);
+        return (
+            found with
+            {
+                LostMounts = await earlier.FindLostMountsAsync(cancellation),
+                LeftOut = await earlier.FindLeftOutAsync(cancellation),
+            },
+            found.Host is { } host ? [NewHistory(request, host)] : await earlier.FindExcludedAsync(cancellation)
+        );
+    }
+
+    private static Finding NewHistory(RunRequest request, string host) =>
+        new(
+            "new-history",
+            Severity.Warning,
+            TreePath.Root,
+            $"this machine begins a history of its own; {host} has one of a job with the same name, or of the same directories",
+            $"if it replaces that machine, add 'snapshot-host: {host}' to the store"
+        )
+        {
+            Store = request.Destination.Facts.Name,
+        };
+
     /// <summary>Warns of what the filters of the job exclude. Patterns of restic can have another meaning there.</summary>
-    public async Task<List<Finding>> FindExcludedAsync(CancellationToken cancellation)
+    private async Task<List<Finding>> FindExcludedAsync(CancellationToken cancellation)
     {
         var found = new Dictionary<FilterRule, TreePath>();
         foreach (var (inJob, pair, inSeries) in trees.Where(_ => request.Filters.Rules.Count > 0))
@@ -39,7 +93,7 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
     }
 
     /// <summary>The mount points that the job skips, or whose disks are absent. Later runs know them from the record.</summary>
-    public async Task<List<Entry>> FindLostMountsAsync(CancellationToken cancellation)
+    private async Task<List<Entry>> FindLostMountsAsync(CancellationToken cancellation)
     {
         if (trees.Count == 0)
             return [];
@@ -65,9 +119,9 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
             .ToListAsync(cancellation);
     }
 
-    /// <summary>What existed when restic made its last snapshot, and is not in it. restic records only some exclusions.</summary>
+    /// <summary>What the last snapshot of restic lacks, although it existed then, or because of the patterns that it records.</summary>
     /// <returns>The outermost such entries with the bytes that the job would save of each, the largest first.</returns>
-    public async Task<List<(TreePath Path, long Bytes)>> FindLeftOutAsync(CancellationToken cancellation)
+    private async Task<List<(TreePath Path, long Bytes)>> FindLeftOutAsync(CancellationToken cancellation)
     {
         var found = new Dictionary<TreePath, long>();
         foreach (var tree in trees)
@@ -114,15 +168,19 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
                 parents.Push((now.Path, (before.Mtime, before.Ctime) == (now.Mtime, now.Ctime)));
             else if (
                 before is null
-                && parents.TryPeek(out var parent)
-                && parent.Path == now.Path.Parent
-                && (parent.IsUnchanged || now.Ctime is > 0 and var changed && changed < saved)
+                && !(top is { } known && now.Path.IsIn(known))
+                && (ExistedThen(now) || !tree.Patterns.DecideFromRoot(now.Path, now.IsDirectory).Included)
                 && !await IsInAnyAsync(now.Path, cancellation)
             )
                 (top, bytes) = (now.Path, 0);
             if (top is { } outer && now.Path.IsIn(outer) && now.Kind is EntryKind.File or EntryKind.Symlink)
                 yield return (outer, bytes += now.Size);
         }
+
+        bool ExistedThen(Entry entry) =>
+            parents.TryPeek(out var parent)
+            && parent.Path == entry.Path.Parent
+            && (parent.IsUnchanged || entry.Ctime is > 0 and var changed && changed < saved);
     }
 
     // restic may have saved it by itself.

@@ -65,13 +65,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>Chooses whether the plan is applied while it is made.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellation)
     {
-        if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository
-            && await repository.FindPredecessorAsync(state, request.Run.Job, cancellation) is var (found, trees))
-        {
-            var earlier = new PredecessorFiles(state, request, trees);
-            _predecessor = found with { LostMounts = await earlier.FindLostMountsAsync(cancellation), LeftOut = await earlier.FindLeftOutAsync(cancellation) };
-            _ofPredecessor = found.Host is { } host ? [NewHistory(host)] : await earlier.FindExcludedAsync(cancellation);
-        }
+        if (pair is not null && await PredecessorFiles.CompareAsync(state, request, pair, cancellation) is var (found, findings))
+            (_predecessor, _ofPredecessor) = (found, findings);
         // A new destination has no record of its own to show that the source had files.
         _isEmptiedSinceOtherCopy = pair is null or { Entries: 0 } && request is { HasBaseline: true, IsReadOnly: false }
             && await IsEmptiedAsync([.. (await state.Baselines.PairsAsync(request.BaselineJob, cancellation)).Select(one => one.Pair)], cancellation);
@@ -79,6 +74,14 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             || request is { MayStream: true, PlanOnly: false, LackedRoom: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null && !_isEmptiedSinceOtherCopy
                 && !(MayMeetOthers && (request.Destination.Facts.HasOnlyFiles || request.Question is not null)) && await FitsAsync(cancellation));
     }
+
+    /// <summary>An empty plan for another scan, which the guards compare with the same earlier copies.</summary>
+    public RunPlan Again() => new(state, request, pair, time)
+    {
+        _predecessor = _predecessor,
+        _ofPredecessor = _ofPredecessor,
+        _isEmptiedSinceOtherCopy = _isEmptiedSinceOtherCopy,
+    };
 
     /// <summary>Makes and stores the whole plan.</summary>
     public async Task BuildAsync(CancellationToken cancellation)
@@ -208,12 +211,6 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         FirstRun = new FirstRun(state, request, pair!);
         return facts with { FirstRun = await FirstRun.ExamineAsync(vanished.Files, PendingAsync, cancellation) };
     }
-
-    private Finding NewHistory(string host) => new(
-        "new-history", Severity.Warning, TreePath.Root,
-        $"this machine begins a history of its own; {host} has one of a job with the same name, or of the same directories",
-        $"if it replaces that machine, add 'snapshot-host: {host}' to the store")
-    { Store = request.Destination.Facts.Name };
 
     private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>
         request is { IsBackup: true, IsReadOnly: false } && pair is not null

@@ -20,12 +20,7 @@ internal sealed class SyncSteps(
     TimeProvider time
 )
 {
-    // The run works at least so many times as long as its last checkpoint took.
-    private const int WorkPerCheckpoint = 20;
-    private static readonly TimeSpan LongestCheckpoint = TimeSpan.FromHours(1);
     private readonly ConcurrentDictionary<TreePath, StoreException> _refused = new();
-    private readonly long _began = time.GetTimestamp();
-    private TimeSpan _nextCheckpoint = TimeSpan.FromSeconds(30);
     private RunRecord _run = lifecycle.Run;
     private bool _isOvertaken;
     private LateFiles? _late;
@@ -33,6 +28,9 @@ internal sealed class SyncSteps(
     private TreePath? _failedBefore;
     private StreamedNames? _streamed;
     private MovingEntries _moving = new();
+
+    /// <summary>Writes snapshots while the run lasts.</summary>
+    public required Checkpoints Checkpoints { get; init; }
 
     /// <summary>Why the source may be another one than before; null if it is the same.</summary>
     public Refusal? Doubt { get; init; }
@@ -326,16 +324,8 @@ internal sealed class SyncSteps(
                 );
             if (plan is not null)
                 await FinishTopAsync(plan.Findings, cancellation);
-            await EndSnapshotAsync(run, plan, held, findings, cancellation);
-            if (request.KeepsVersions && await FindHidingMountAsync(findings, cancellation) is { } mount)
-                run = run.Incomplete($"{mount} was saved before, and is skipped now as another file system");
-            if (request.HasCatalog || request.Joined is not null)
-                await RecordGapsAsync(
-                    run,
-                    plan is not null && run.Blocked == 0 && held is null or { Count: 0 },
-                    findings,
-                    cancellation
-                );
+            var end = new SnapshotEnd(state, request, pair, Recorder, time) { Moving = _moving, IsDue = _isOvertaken };
+            run = await end.RecordAsync(run, plan, held, findings, cancellation);
         }
 
         // An approved plan of a full scan ends the first run to an existing backup, too.
@@ -409,7 +399,7 @@ internal sealed class SyncSteps(
             .Where(identity => identity.Inode != 0 && missed.Contains(identity))
             .ToHashSetAsync(null, cancellation);
         await state.Runs.DropPlanAsync(_run.Id, cancellation);
-        var second = new RunPlan(state, request, pair, time);
+        var second = plan.Again();
         await second.BuildAsync(cancellation);
         // What the first scan has found, under whichever name, was there during this run, and may have moved again.
         if (request is { IsBackup: true, Scope.IsAll: true })
@@ -474,143 +464,6 @@ internal sealed class SyncSteps(
             (request, _run) = (request with { Scope = Scope.All }, _run with { WasFull = true });
     }
 
-    private async Task EndSnapshotAsync(
-        RunRecord run,
-        RunPlan? plan,
-        HeldPlan? held,
-        IReadOnlyList<Finding> findings,
-        CancellationToken cancellation
-    )
-    {
-        var isFull = plan is not null && request.Scope.IsAll;
-        var triedAll =
-            run.Blocked == 0
-            && held is null or { Count: 0 }
-            && plan is null or { SawAll: true }
-            && !await LeavesOutdatedAsync(findings, cancellation);
-        var savedAll = triedAll && run.State == RunState.Succeeded;
-        var hasFailed = request.IsBackup && run is { State: RunState.Partial, Tally.Failed: > 0 };
-        // A full scan that met no later change has the source as it was when the run began.
-        var consistency =
-            !isFull ? await UnreportedChanges.JudgeAsync(state, request, pair!, cancellation)
-            : plan!.SawChanges || Recorder.SawChanges ? Consistency.Changing
-            : Consistency.Exact;
-        // An approved first run has all that its scan found, but the source may have changed since.
-        if (
-            plan is null
-            && request is { IsBackup: true, Run.WasFull: true }
-            && (await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation)).All(one => one.Run == run.Id)
-        )
-            (isFull, consistency) = (true, Consistency.Changing);
-        if (plan is null || request is not { Missed: { } missed, Claim: null })
-        {
-            await state.Snapshots.EndAsync(
-                pair!,
-                run.Id,
-                savedAll,
-                hasFailed,
-                isFull,
-                _isOvertaken,
-                consistency,
-                cancellation
-            );
-            return;
-        }
-
-        var before = (await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation)).FirstOrDefault(one =>
-            one.Run != run.Id
-        );
-        var isExplained = isFull || missed.Explains(pair!, before);
-        var own =
-            savedAll ? []
-            : triedAll && held?.Shortage is null ? FindMissed(run, plan)
-            : null;
-        own?.AddRange(_moving.Names.Select(item => new MissedName(item, IsRepeated: true)));
-        isExplained &= missed.Take(run.Id, request.Scope, own);
-        var isWhole = isFull || (isExplained && missed.IsEmpty && before is { IsComplete: false });
-        if (!missed.IsEmpty)
-            consistency = Consistency.Changing;
-        await state.Snapshots.EndAsync(
-            pair!,
-            run.Id,
-            savedAll,
-            hasFailed,
-            isWhole,
-            _isOvertaken,
-            consistency,
-            cancellation
-        );
-        if (isExplained && await state.Snapshots.ListAsync(pair!, long.MaxValue, 1, cancellation) is [var last])
-            missed.Explain(pair!, last);
-    }
-
-    private async Task RecordGapsAsync(
-        RunRecord run,
-        bool triedAll,
-        IReadOnlyList<Finding> findings,
-        CancellationToken cancellation
-    )
-    {
-        var last = await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation);
-        if (last is not [{ IsComplete: false } made, ..] || made.Run != run.Id)
-            return;
-        // A run over a part of the source leaves the other gaps of the snapshot before.
-        var earlier =
-            request.Scope.IsAll || last is [_, { IsComplete: true }] ? null
-            : last is [_, var before]
-                ? await IncompleteSnapshots.FindAsync(request.Destination, before.Run, cancellation)
-            : new SnapshotGaps([], []);
-        var outdated = await FindOutdatedAsync(findings, cancellation)
-            .Take(IncompleteSnapshots.MaxUnsaved)
-            .ToListAsync(cancellation);
-        var unsaved = findings
-            .Where(one =>
-                one.IsUnsaved
-                || one.Code is "failed" or "refused" or Finding.Unlisted or Finding.Conflict or MissingMounts.Finding
-            )
-            .Select(one => one.Path)
-            .Concat(Recorder.Missed)
-            .Concat(outdated)
-            .Where(path => !path.IsRoot)
-            .Select(path => path.ToString())
-            .Union(earlier?.Unsaved ?? []);
-        var sources =
-            triedAll && outdated.Count < IncompleteSnapshots.MaxUnsaved ? FindCompleteSources(findings, outdated) : [];
-        var gaps = new SnapshotGaps(
-            [.. sources.Where(name => earlier?.CompleteSources.Contains(name) != false)],
-            [.. unsaved]
-        );
-        await IncompleteSnapshots.AddAsync(request.Destination, run.Id, gaps, cancellation);
-    }
-
-    private IEnumerable<string> FindCompleteSources(IReadOnlyList<Finding> findings, List<TreePath> outdated)
-    {
-        // Of very many findings, some are not kept.
-        if (
-            request.Joined is not { } joined
-            || findings.Count >= RunRecorder.KeptMessages
-            || Recorder.Unsaved is not { } unsaved
-            || findings.Any(one => one is { Path.IsRoot: true, Severity: Severity.Error })
-        )
-            return [];
-        var lacking = findings
-            .Where(one => one.Severity > Severity.Info || one.Code == "changed" || FileLimits.IsCode(one.Code))
-            .Where(one => one.Code != Finding.MountSkipped)
-            .Select(one => one.Path)
-            .Concat(unsaved.Select(name => name.Item.Path))
-            .Concat(outdated)
-            .Select(path => TreePath.Show(path.Top));
-        return joined.Available.Select(store => store.Name).Except(lacking);
-    }
-
-    // Null if single names are not all that the run has missed.
-    private List<MissedName>? FindMissed(RunRecord run, RunPlan plan) =>
-        run.Missed is { Count: > 0 }
-        && Recorder.Unsaved is { } unsaved
-        && !plan.Findings.Any(finding => finding.IsUnsaved)
-            ? [.. plan.MissedNames.Select(path => new MissedName(new ScopeItem(path, false))), .. unsaved]
-            : null;
-
     private RunRecord ResultOf(RunPlan? plan, HeldPlan? held)
     {
         var (unread, unlisted) = (plan?.Failing ?? [], plan?.Unlisted ?? 0);
@@ -651,47 +504,6 @@ internal sealed class SyncSteps(
             : run;
     }
 
-    private async ValueTask<bool> LeavesOutdatedAsync(
-        IReadOnlyList<Finding> findings,
-        CancellationToken cancellation
-    ) =>
-        findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding)
-        || await FindOutdatedAsync(findings, cancellation).AnyAsync(cancellation);
-
-    // Finds a skipped mount that hides saved files, and whose finding is not acknowledged.
-    private async Task<TreePath?> FindHidingMountAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
-    {
-        foreach (var mount in findings.Where(one => one.Code == Finding.MountSkipped))
-        {
-            if (!await FindOutdatedAsync([mount], cancellation).AnyAsync(cancellation))
-                continue;
-            var filter = FindingFilter.Open with { Job = request.FindingsJob };
-            var known = await state.Findings.ListAsync(filter, int.MaxValue, cancellation);
-            if (
-                !known.Any(one =>
-                    (one.Finding.Code, one.Finding.Path) == (mount.Code, mount.Path) && !one.IsActive(time.GetUtcNow())
-                )
-            )
-                return mount.Path;
-        }
-        return null;
-    }
-
-    // A file that a limit or a skipped mount leaves out is in no snapshot, unless it was saved before that.
-    private IAsyncEnumerable<TreePath> FindOutdatedAsync(
-        IReadOnlyList<Finding> findings,
-        CancellationToken cancellation
-    )
-    {
-        var limited = findings
-            .Where(one => FileLimits.IsCode(one.Code) || one.Code == Finding.MountSkipped)
-            .Select(one => new ScopeItem(one.Path, one.Code == Finding.MountSkipped));
-        return state
-            .Baselines.ReadAsync(pair!, Scope.Of(limited), cancellation)
-            .Where(row => !row.IsDirectory && row.GoneAt == 0)
-            .Select(row => row.Path);
-    }
-
     private async Task ReportAsync(Scope scope, IEnumerable<Finding> findings, CancellationToken cancellation)
     {
         var (job, store) = (request.FindingsJob, request.Destination.Facts.Name);
@@ -720,23 +532,6 @@ internal sealed class SyncSteps(
             "pins may have been lost with a damaged catalog, so no version from before the damage is deleted",
             $"pin again what must stay, then run: holdfast pin {store} doubtful --remove"
         );
-
-    // A first backup can take weeks, and a repository shows files only through snapshots. Each checkpoint reads all rows.
-    private async ValueTask CheckpointAsync(bool isLast, CancellationToken cancellation)
-    {
-        var elapsed = time.GetElapsedTime(_began);
-        if (
-            (elapsed < _nextCheckpoint && !isLast)
-            || pair is null
-            || request is not { HasCatalog: true, IsReadOnly: false, EmptiesSource: false }
-            || request.Destination.GetCapability<IRepository>() is not { } repository
-        )
-            return;
-        await repository.CheckpointAsync(state, pair, _run with { State = RunState.Running }, cancellation);
-        var ended = time.GetElapsedTime(_began);
-        var interval = new[] { elapsed / 4, (ended - elapsed) * WorkPerCheckpoint }.Max();
-        _nextCheckpoint = ended + (interval < LongestCheckpoint ? interval : LongestCheckpoint);
-    }
 
     private TransferJob TransferOf(bool isPinned, CancellationToken cancellation) =>
         new()
@@ -789,7 +584,7 @@ internal sealed class SyncSteps(
                 if (
                     commit.Outcomes.Any(outcome => outcome is { Kind: OutcomeKind.Done, Operation.Source.IsFile: true })
                 )
-                    await CheckpointAsync(isLast: cancellation.IsCancellationRequested, token);
+                    await Checkpoints.WriteIfDueAsync(_run, isLast: cancellation.IsCancellationRequested, token);
                 _streamed?.Remove(commit.Outcomes.Select(outcome => outcome.Operation));
                 if (pair is not null && ConflictsOf(commit.Outcomes) is { Length: > 0 } conflicts)
                     await state.Baselines.AddConflictsAsync(pair, conflicts, token);

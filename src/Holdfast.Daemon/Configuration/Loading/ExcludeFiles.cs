@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Restic;
 using Holdfast.Engine.Model;
 
@@ -9,11 +10,13 @@ namespace Holdfast.Daemon.Configuration.Loading;
 /// <param name="warnings">Gets the warnings.</param>
 /// <param name="read">Reads a file, given its path, field and origin.</param>
 /// <param name="environment">The variables.</param>
+/// <param name="paths">Follows links.</param>
 internal sealed partial class ExcludeFiles(
     List<ConfigError> errors,
     List<ConfigError> warnings,
     Func<string, string, Origin, byte[]?> read,
-    IReadOnlyDictionary<string, string> environment
+    IReadOnlyDictionary<string, string> environment,
+    IPathResolver paths
 )
 {
     /// <summary>The rules in their order. That of the patterns is reversed, because restic's last match decides.</summary>
@@ -23,6 +26,12 @@ internal sealed partial class ExcludeFiles(
         (TreePath Place, string Directory)[] sources = filters.Sources is []
             ? [(TreePath.Root, filters.Root ?? "/")]
             : [.. filters.Sources.Select(source => (TreePath.From(source.Name), source.Root ?? "/"))];
+        // Patterns may name a source by the path that its link leads to.
+        if (filters.ExcludeFiles.Count > 0)
+            sources =
+            [
+                .. sources.Union(sources.Select(one => one with { Directory = paths.Resolve(one.Directory).Path })),
+            ];
         var (rules, covering) = (new List<FilterRule>(), new Dictionary<string, ConfigError?>(StringComparer.Ordinal));
         foreach (var (line, place) in filters.ExcludeFiles.SelectMany(file => LinesOf(file, field)).Reverse())
         {

@@ -27,8 +27,7 @@ public sealed class MovingFromResticTests : IDisposable
     [Fact]
     public async Task An_approved_first_run_is_incomplete_if_its_scan_has_missed_a_source()
     {
-        var text = Stage.Read("holdfast.yaml").Replace("from: data", "from: [data, two]", StringComparison.Ordinal);
-        Stage.Write("holdfast.yaml", text);
+        Change("from: data", "from: [data, two]");
         Directory.Delete(Stage.Place("two"));
 
         var (code, told) = await Stage.TryAsync("approve", await AskAboutCacheAsync());
@@ -36,6 +35,84 @@ public sealed class MovingFromResticTests : IDisposable
         Assert.NotEqual(ExitCode.Done, code);
         Assert.Contains("before the approval", told, StringComparison.Ordinal);
         Assert.Contains("incomplete", await _repository.RunAsync("snapshots"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_source_that_joins_a_job_is_compared_with_restic_once()
+    {
+        Stage.Write("data/file", "content");
+        Stage.Write("two/file", "content");
+        Stage.Write("two/secret/key", "content");
+        await SaveWithoutAsync("secret", Stage.Place("data"), Stage.Place("two"));
+        await Stage.DayAsync();
+        Change("from: data", "from: [data, two]");
+
+        var asked = await AskAsync("two/secret");
+        await _repository.RunAsync("approve", asked);
+        await Stage.DayAsync();
+
+        Assert.Contains("two/secret/key=content", await _repository.RestoreAsync());
+    }
+
+    [Theory]
+    [InlineData("data", "link")]
+    [InlineData("link/inner", "data/inner")]
+    public async Task A_source_is_compared_with_restic_under_each_of_its_names(string ofRestic, string ofJob)
+    {
+        Stage.Write("data/inner/file", "content");
+        Stage.Write("data/inner/secret/key", "content");
+        File.CreateSymbolicLink(Stage.Place("link"), Stage.Place("data"));
+        await SaveWithoutAsync("secret", Stage.Place(ofRestic));
+        Change("path: data", $"path: {ofJob}");
+
+        await AskAsync("secret");
+    }
+
+    [Fact]
+    public async Task A_pattern_can_name_the_directory_that_a_source_leads_to()
+    {
+        Stage.Write("data/file", "content");
+        Stage.Write("data/secret/key", "content");
+        File.CreateSymbolicLink(Stage.Place("link"), Stage.Place("data"));
+        Stage.Write("patterns", Stage.Place("data/secret"));
+        _repository.Configure("exclude-file: patterns");
+        Change("path: data", "path: link");
+
+        await Stage.DayAsync();
+
+        Assert.Equal(["file=content"], await _repository.RestoreAsync());
+    }
+
+    [Fact]
+    public async Task A_new_file_needs_approval_if_a_recorded_pattern_matches_it()
+    {
+        Stage.Write("data/file", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--exclude", "*.key", Stage.Place("data"));
+        Stage.Write("data/new/own.key", "content");
+        Stage.Write("data/new/notes", "content");
+
+        await AskAsync("new/own.key");
+    }
+
+    [Fact]
+    public async Task A_marker_with_a_text_excludes_what_it_does_for_restic()
+    {
+        Stage.Write("data/private/.no", "a/b: and more");
+        Stage.Write("data/private/file", "1");
+        Stage.Write("data/public/.no", "other");
+        Stage.Write("data/public/file", "2");
+        Change("path: data", "path: data, exclude-if-present: ['.no:a/b:']");
+
+        await Stage.DayAsync();
+        var own = await _repository.RestoreAsync();
+        await _repository.ResticAsync("backup", "--exclude-if-present", ".no:a/b:", Stage.Place("data"));
+        var id = (await _repository.ListByResticAsync())
+            .Single(one => !one.TryGetProperty("tags", out _))
+            .GetProperty("id");
+
+        Assert.Equal(["private/.no=a/b: and more", "public/.no=other", "public/file=2"], own);
+        Assert.Equal(own, await _repository.RestoreAsync("--at", $"{id}"[..8]));
     }
 
     [Fact]
@@ -99,7 +176,27 @@ public sealed class MovingFromResticTests : IDisposable
         _repository.WriteNoise("cache/large", 3_000_000);
         _repository.Create();
         await _repository.ResticAsync("backup", "--exclude", "cache", Stage.Place("data"));
-        var (_, told) = await Stage.TryAsync("run", "--json");
-        return BackupFixture.Rows(told)[0].GetProperty("id").GetString()!;
+        return await AskAsync("cache");
     }
+
+    // restic records no patterns that it has read from a file.
+    private async Task SaveWithoutAsync(string pattern, params string[] paths)
+    {
+        Stage.Write("patterns", pattern);
+        _repository.Create();
+        await _repository.ResticAsync(["backup", "--exclude-file", "patterns", .. paths]);
+    }
+
+    private async Task<string> AskAsync(string leftOut)
+    {
+        var run = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
+        Assert.Matches(
+            $"what restic has left out: [a-z/]*{leftOut} \\([^)]*\\)\\. ",
+            run.GetProperty("message").GetString()
+        );
+        return run.GetProperty("id").GetString()!;
+    }
+
+    private void Change(string setting, string wanted) =>
+        Stage.Write("holdfast.yaml", Stage.Read("holdfast.yaml").Replace(setting, wanted, StringComparison.Ordinal));
 }
