@@ -8,4 +8,7 @@ internal sealed record BackupChoice(string Location, IReadOnlyList<string> Keys,
 {
     /// <summary>Absolute path of the file with the password of a repository; null for a backup of plain files.</summary>
     public string? PasswordFile { get; init; }
+
+    /// <summary>The only machine whose snapshots in that repository are read; null for all.</summary>
+    public string? Host { get; init; }
 }

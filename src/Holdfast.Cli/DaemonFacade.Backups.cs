@@ -42,7 +42,8 @@ internal sealed partial class DaemonFacade
                 sources,
                 backup.Keys,
                 backup.PassphraseFile,
-                backup.PasswordFile
+                backup.PasswordFile,
+                backup.Host
             );
             // The server into which dumps are loaded comes from the configuration.
             if (
@@ -59,6 +60,7 @@ internal sealed partial class DaemonFacade
                 .. backup.Keys.SelectMany(key => new[] { "--key", key }),
                 .. backup.PassphraseFile is { } file ? ["--passphrase-file", file] : Array.Empty<string>(),
                 .. backup.PasswordFile is { } password ? ["--password-file", password] : Array.Empty<string>(),
+                .. backup.Host is { } host ? ["--host", host] : Array.Empty<string>(),
             ];
             var options = new Dictionary<string, string>(request.Options)
             {

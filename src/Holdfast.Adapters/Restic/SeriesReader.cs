@@ -187,7 +187,9 @@ internal sealed class SeriesReader(
         && options.IsOfThisMachine(host);
 
     private List<SnapshotSeries> ListWanted(bool isRun) =>
-        isRun || (options.Jobs.Count > 0 && _all.Exists(IsOfThisHost)) ? _all.FindAll(IsOfThisHost) : _all;
+        isRun || options.ShowsOnlyHost || (options.Jobs.Count > 0 && _all.Exists(IsOfThisHost))
+            ? _all.FindAll(IsOfThisHost)
+            : _all;
 
     private async Task<Dictionary<string, SyncPair>> ListKnownAsync(string? job, CancellationToken cancellation)
     {

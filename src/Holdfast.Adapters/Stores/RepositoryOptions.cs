@@ -17,7 +17,11 @@ public sealed record RepositoryOptions
     internal string HostName => Host ?? System.Net.Dns.GetHostName();
 
     /// <summary>Whether a host name is the configured one, or the real one, which restic uses.</summary>
-    internal bool IsOfThisMachine(string host) => host == HostName || host == System.Net.Dns.GetHostName();
+    internal bool IsOfThisMachine(string host) =>
+        host == HostName || (!ShowsOnlyHost && host == System.Net.Dns.GetHostName());
+
+    /// <summary>Whether it is read as if it had only the snapshots of <see cref="Host"/>.</summary>
+    public bool ShowsOnlyHost { get; init; }
 
     /// <summary>The configured jobs that write to it, the one that opens it first.</summary>
     public IReadOnlyList<RepositoryJob> Jobs { get; init; } = [];

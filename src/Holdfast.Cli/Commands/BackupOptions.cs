@@ -36,6 +36,12 @@ internal sealed class BackupOptions
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> _host = new("--host")
+    {
+        Description = "Read only the snapshots of this machine in such a backup.",
+        HelpName = "NAME",
+    };
+
     /// <summary>Gives the arguments and options to a command.</summary>
     public void AddTo(Command command)
     {
@@ -50,6 +56,7 @@ internal sealed class BackupOptions
         command.Add(_keys);
         command.Add(_passphrase);
         command.Add(_password);
+        command.Add(_host);
     }
 
     /// <summary>Whether a backup was named.</summary>
@@ -86,6 +93,8 @@ internal sealed class BackupOptions
         var (context, keys) = (globals.Context, parse.GetValue(_keys) ?? []);
         if (parse.GetValue(_location) is not { } location)
         {
+            if (parse.GetValue(_host) is not null)
+                throw new CommandException(ExitCode.Usage, "--host requires --backup");
             return keys.Length == 0 && (parse.GetValue(_passphrase) ?? parse.GetValue(_password)) is null
                 ? globals.SendAsync(parse, request, view, cancellation)
                 : throw new CommandException(
@@ -103,6 +112,7 @@ internal sealed class BackupOptions
         )
         {
             PasswordFile = parse.GetValue(_password) is { } password ? context.FullPath(password) : null,
+            Host = parse.GetValue(_host),
         };
         var client = new CommandClient(globals.Daemon(parse), null, globals.Screen(parse), context.Time)
         {

@@ -185,11 +185,16 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         string Unplaced(ConfigError one) => $"{one.Message ?? $"--{field} {one.Found}"}: {one.Advice}";
     }
 
+    // In a repository, other machines have jobs with the same folders, and rules that were not made for these files.
+    private static bool MayBeOwn(FoundJob job, BackupArguments request) =>
+        Series.HostOf(job.Name) is not ['@', .. var host]
+        || host == request.Host
+        || request.Restored.Contains(job.Name);
+
     private FoundJob? FindEarlier(BackupArguments request)
     {
-        // In a repository, several machines can have jobs with the same folders.
         var jobs = request
-            .Earlier.Where(job => job.Kind == "backup")
+            .Earlier.Where(job => job.Kind == "backup" && MayBeOwn(job, request))
             .OrderByDescending(job =>
                 (
                     Series.HostOf(job.Name) == $"@{request.Host}",
@@ -263,6 +268,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 yield return $"the earlier filters also apply to the new folders: {filters}";
             else if (request.ExcludeFiles.Count > 0)
                 yield return $"the job keeps these earlier rules, which come before those of --exclude-file: {filters}";
+            else if (Series.HostOf(earlier.Name) is ['@', .. var host] && host != request.Host)
+                yield return $"the job takes over the rules of {host}, whose files these folders have: {filters}";
         }
         foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name))
         {
@@ -272,7 +279,8 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                 .. other.Schedule ?? [],
                 .. other.Sources.SelectMany(source => source.Settings ?? []),
             ];
-            yield return $"the destination has a {other.Kind} of {PlacesOf(other.Sources)}, whose filters and other settings this job does not take over"
+            var machine = Series.HostOf(other.Name) is ['@', .. var host] ? $" on {host}" : "";
+            yield return $"the destination has a {other.Kind} of {PlacesOf(other.Sources)}{machine}, whose filters and other settings this job does not take over"
                 + (settings.Length == 0 ? "" : $": {string.Join(", ", settings)}");
         }
 

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Programs;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -42,6 +43,11 @@ internal static class SeriesChoice
         Prefer(part => part.Copy.Pair.Job == named);
         Prefer(part => part.Copy.Source == request.Origin);
         Prefer(part => part.Copy.Host.Length == 0);
+        if (request is { IsOfBackup: true, Path.IsRoot: false })
+        {
+            var having = series.ToAsyncEnumerable().Where(HasPathAsync).Select(part => part.Copy);
+            CheckOneMachine(await having.ToListAsync(cancellation), $"{request.Path}");
+        }
         // Of a single file, the newest version counts, whichever program saved it.
         foreach (
             var part in series.Where(part => part.Copy.Source == request.Origin && !part.Copy.HasDeletedFiles).Take(1)
@@ -107,13 +113,15 @@ internal static class SeriesChoice
             await new SavedTree(state, [part]).FindAsync(request.Path, token) is not null;
     }
 
-    /// <summary>Chooses for a path of the machine that was backed up: the newest snapshot that has files there.</summary>
+    /// <summary>Chooses for a path of the machine that was backed up: the newest snapshot that has files there, of this machine if any is.</summary>
     /// <returns>Also the name that the path has in it; null if no snapshot has the path.</returns>
+    /// <exception cref="RestoreException">One machine is needed, and several others have the path.</exception>
     public static async Task<(RecordedCopy Copy, TreePath Path)?> OfMachinePathAsync(
         IStateDb state,
         IReadOnlyList<SavedPart> parts,
         TreePath path,
         Moment? moment,
+        bool needsOneMachine,
         CancellationToken cancellation
     )
     {
@@ -133,9 +141,12 @@ internal static class SeriesChoice
         }
         if (found.Count == 0)
             return null;
+        var named = moment?.Snapshot?.Job;
         var best = found.MinBy(one =>
-            (one.Copy.Pair.Job != moment?.Snapshot?.Job, !one.HasFiles, one.IsPart, !one.Copy.IsOfJob)
+            (one.Copy.Pair.Job != named, !one.HasFiles, one.Copy.Host.Length > 0, one.IsPart, !one.Copy.IsOfJob)
         );
+        if (needsOneMachine && best.Copy.Pair.Job != named)
+            CheckOneMachine(found.Where(one => one.HasFiles).Select(one => one.Copy), $"/{path}");
         return (best.Copy, best.Path);
     }
 
@@ -198,10 +209,17 @@ internal static class SeriesChoice
                 select (part, TreePath.FromAbsolute(location))
             );
         }
-        var hosts = below.ToLookup(one => one.Part.Copy.Host);
-        if (!hosts.Contains("") && hosts.Count != 1)
+        if (below.Count == 0)
             return null;
-        var host = hosts.Contains("") ? "" : hosts.First().Key;
+        var having = parts
+            .Select(part => part.Copy)
+            .Where(copy => copy.IsOfOtherProgram && copy.Tops.Any(top => top.Overlaps(path)))
+            .Concat(below.Select(one => one.Part.Copy))
+            .ToList();
+        CheckOneMachine(having, $"/{path}");
+        var (hosts, host) = (below.ToLookup(one => one.Part.Copy.Host), having.Min(copy => copy.Host)!);
+        if (!hosts.Contains(host))
+            return null;
         var sources = hosts[host].Select(one => one.Source).Distinct().ToList();
         var others = parts.FindAll(part =>
             part.Copy.IsOfOtherProgram
@@ -238,6 +256,7 @@ internal static class SeriesChoice
                             " or ",
                             machines.Select(one => $"--at {one.Found!.Snapshot.Run} ({one.Copy.Pair.Job})")
                         )
+                        + ", or all jobs of one with --host NAME"
                 );
             var own = jobs.FindAll(part => part.Copy.Host == first.Copy.Host);
             return ([], [.. own.DistinctBy(part => part.Copy.Source)], [.. jobs.Except(own)]);
@@ -249,6 +268,16 @@ internal static class SeriesChoice
             .OrderByDescending(part => part.Found!.Snapshot.Time)
             .ToList();
         return (together, lists, [.. jobs.Except(together).Except(lists)]);
+    }
+
+    // This machine's own snapshots go first. Among those of others, no rule tells which are meant.
+    private static void CheckOneMachine(IEnumerable<RecordedCopy> having, string path)
+    {
+        if (having.Select(copy => copy.Host).Distinct().Order(StringComparer.Ordinal).ToList() is [not "", _, ..] hosts)
+            throw new RestoreException(
+                $"several machines have saved {path}; choose one with "
+                    + string.Join(" or ", hosts.Select(host => $"--host {ShellWord.Of(host[1..])}"))
+            );
     }
 
     private static async Task<TreePath?> NameInAsync(

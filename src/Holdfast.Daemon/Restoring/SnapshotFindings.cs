@@ -249,7 +249,9 @@ internal static class SnapshotFindings
         var age = time is null ? "" : $", as of {time:yyyy-MM-dd HH:mm:ss zzz}";
         var message =
             $"this is from the snapshots of '{job}'{age}; {store.Name} also has those of {names}{(others.Count > MaxNamed ? " and more" : "")}";
-        return [new Finding(Note, isPart ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
+        var isShared = request.IsOfBackup && others.Exists(one => one.Copy.Host != part.Copy.Host);
+        var advice = isShared ? $"{Advice}; --host NAME reads those of one machine" : Advice;
+        return [new Finding(Note, isPart ? Severity.Warning : Severity.Info, request.Path, message, advice)];
     }
 
     // A file that is not restored, because restic has saved it in a tree with another top. Without a path, all count.

@@ -28,6 +28,7 @@ internal static class StoreLocation
     /// <param name="keys">Key files, the newest first; none if it is not encrypted.</param>
     /// <param name="passphrase">The file with their passphrase; null for none.</param>
     /// <param name="password">The file with the password of a repository; null if it has plain files.</param>
+    /// <param name="host">The only machine whose snapshots in that repository are read; null for all.</param>
     /// <exception cref="JobException">It is no such location.</exception>
     public static HoldfastConfig Load(
         string location,
@@ -35,7 +36,8 @@ internal static class StoreLocation
         ConfigSources sources,
         IReadOnlyList<string> keys,
         string? passphrase,
-        string? password = null
+        string? password = null,
+        string? host = null
     )
     {
         if (password is null && StoreProtection.PasswordAmong(keys) is { } sheet)
@@ -43,6 +45,12 @@ internal static class StoreLocation
         var given = Fields(location).ToList();
         if (password is null && given.Contains(("kind", "rest")))
             throw new JobException("a REST server holds repositories in restic's format; add: --password-file FILE");
+        if (host is not null)
+            given.Add(
+                password is not null
+                    ? ("snapshot-host", host)
+                    : throw new JobException("--host is for repositories in restic's format; add: --password-file FILE")
+            );
         given.AddRange(LoginOfShell(given, sources.Environment, variable => $"env:{variable}"));
         var fields = given.ConvertAll(field => $"{field.Name}: {YamlText.Scalar(field.Value)}");
         if (password is not null)

@@ -125,13 +125,14 @@ internal static class BackupCall
             return call;
         var (state, given) = (call.Services.State, call.Request.Args[0]);
         var tree = await SavedTree.OpenAsync(state, store, copies, moment, cancellation);
+        var isRestore = call.Request.Command == CommandNames.Restore;
         if (
-            await SeriesChoice.OfMachinePathAsync(state, tree.Parts, path, moment, cancellation)
+            await SeriesChoice.OfMachinePathAsync(state, tree.Parts, path, moment, isRestore, cancellation)
             is not var (chosen, saved)
         )
         {
             var parts = copies.SelectMany(copy => copy.Tops).Where(top => top.IsBelow(path)).Distinct().ToList();
-            return parts.Count == 0 || call.Request.Command != CommandNames.Restore
+            return parts.Count == 0 || !isRestore
                 ? call
                 : throw new RestoreException(
                     $"no snapshot has all of {given}; restic has saved these parts, which are restored one by one: "
@@ -233,6 +234,11 @@ internal static class BackupCall
                 cancellation
             );
         var problems = await StoreRecords.ReadSteadyAsync(services.State, services.Time, store, cancellation);
+        if (
+            services.Config.FindStore(StoreLocation.Backup)?.Repository?.Host is { } host
+            && await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []
+        )
+            throw new RestoreException($"{store.Facts.Location} has no snapshots of the host '{host}'");
         if (
             services.Config.FindStore(StoreLocation.Backup)?.Network?.AsOf(services.Time.GetUtcNow()) is not null
             && await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []

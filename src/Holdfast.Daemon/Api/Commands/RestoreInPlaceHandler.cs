@@ -36,7 +36,9 @@ internal static class RestoreInPlaceHandler
         {
             var isSuccessor = await IsSuccessorAsync(call.Services.State, other, request, all, cancellation);
             await call.Sink.OutputAsync(
-                $"The backup also has {(isSuccessor ? "newer " : "")}snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
+                $"The backup also has {(isSuccessor ? "newer " : "")}snapshots of {other.Copy.Pair.Job}"
+                    + (isSuccessor ? " (if that is another machine, name this one with --host)" : "")
+                    + $"; to restore those, add: --at {other.Found!.Snapshot.Run}",
                 cancellation
             );
             exit = isSuccessor ? ExitCode.Failed : exit;

@@ -268,6 +268,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         ],
         State = State,
         ReadsWithoutConfig = config.IsOfLocation,
+        ShowsOnlyHost = config.IsOfLocation && repository.Host is not null,
         // Only the process that owns the state adds to its directory.
         OpenIndex = id => RepositoryIndex.Open(config.StateDirectory, id, mayCreate: holder.Length > 0),
     };

@@ -88,12 +88,15 @@ public sealed class SuccessorTests : IDisposable
         Stage.Write("srv/share/ledger", "of a further machine");
         Stage.Write("srv/home/notes", "of a further machine");
 
-        await _repository.RunAsync(Command);
+        var told = await _repository.RunAsync(Command);
 
-        Assert.DoesNotContain(
-            "snapshot-host",
-            File.ReadAllText(Stage.Place("holdfast.yaml")),
+        Assert.Contains(
+            "on old, whose filters and other settings this job does not take over",
+            told,
             StringComparison.Ordinal
+        );
+        Assert.All(["snapshot-host", Rules, "exclude-if-present"], setting =>
+            Assert.DoesNotContain(setting, Stage.Read("holdfast.yaml"), StringComparison.Ordinal)
         );
     }
 
