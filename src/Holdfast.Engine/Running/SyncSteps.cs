@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Scanning;
 using Holdfast.Engine.Transferring;
