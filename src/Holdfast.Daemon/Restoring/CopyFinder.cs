@@ -78,6 +78,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             var record = new PathRecord(records, pair, name.Path);
             // A job that began anew on another machine has left its earlier snapshots in another series.
             isInEarlierSeries |= await IsInOtherSeriesAsync(record, name.Store, moment, IsOfEarlierJob, cancellation);
+            // So has retention with its deleted files.
+            isInEarlierSeries |=
+                at is null
+                && await IsInOtherSeriesAsync(record, name.Store, null, one => one.HasDeletedFiles, cancellation);
             // A source around this one has only the empty directory if that is a mount point, or is left out.
             if (
                 name != own

@@ -104,6 +104,8 @@ internal sealed class RecordedNames
                     recorded._inherited.Add((part.Copy.Pair.Id, new NamedAccount(account, name), top.Since));
             }
         }
+        if (tree.Parts is [{ Copy: { HasDeletedFiles: true } deleted }] && SourceList.Is(deleted.Source))
+            await recorded.TakePlacesOfJobAsync(deleted, cancellation);
         recorded.NameSpareNumbers();
         var tops = tree
             .Parts.Take(1)
@@ -124,6 +126,20 @@ internal sealed class RecordedNames
                     ? (directory, row.Source.Uid, row.Source.Gid)
                     : (directory, 0, 0);
         return recorded;
+    }
+
+    // The snapshot of deleted files has a directory for each source of a list, but does not say where they were.
+    private async Task TakePlacesOfJobAsync(RecordedCopy deleted, CancellationToken cancellation)
+    {
+        var copies = await _state.Versions.CopiesToAsync(deleted.Pair.DestinationUuid, cancellation);
+        foreach (var job in copies.Where(deleted.HasDeletedFilesOf))
+        {
+            await foreach (var top in _state.Snapshots.StatesOfAsync(job.Pair, TreePath.Root, cancellation))
+            {
+                if (top.Row.Extra?.Names is { } names)
+                    Take(names, job.Source);
+            }
+        }
     }
 
     /// <summary>Forgets a name, because its account got the number after the files did.</summary>

@@ -126,7 +126,10 @@ internal static class SeriesChoice
     )
     {
         var found = new List<(RecordedCopy Copy, TreePath Path, bool HasFiles, bool IsPart)>();
-        foreach (var part in parts)
+        var named = moment?.Snapshot?.Job;
+        foreach (
+            var part in parts.Where(one => moment is null || !one.Copy.HasDeletedFiles || one.Copy.Pair.Job == named)
+        )
         {
             if (await NameInAsync(state, part, path, cancellation) is not { } inside)
                 continue;
@@ -141,7 +144,6 @@ internal static class SeriesChoice
         }
         if (found.Count == 0)
             return null;
-        var named = moment?.Snapshot?.Job;
         var best = found.MinBy(one =>
             (one.Copy.Pair.Job != named, !one.HasFiles, one.Copy.Host.Length > 0, one.IsPart, !one.Copy.IsOfJob)
         );

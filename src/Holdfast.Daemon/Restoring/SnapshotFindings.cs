@@ -132,14 +132,13 @@ internal static class SnapshotFindings
         var time = then.Find(one => one.Copy.Pair.Id == part.Copy.Pair.Id)?.Found!.Snapshot.Time;
         // A series of restic ends when its machine gets another name.
         var hasEnded = Series.IsOfOtherProgram(job) && part.Copy.Latest <= time;
-        var newer =
-            time is { } since && !Series.HasDeletedFiles(job)
-                ? await new LaterSnapshots(state, tree, request.Path, since)
-                {
-                    IsOfAnyHost = hasEnded || (request.IsOfBackup && Series.IsOfJob(job)),
-                }.FindAsync(state, then.Select(one => one.Copy), moment, cancellation)
-                : null;
-        if (newer is not null)
+        var newer = time is { } since
+            ? await new LaterSnapshots(state, tree, request.Path, since)
+            {
+                IsOfAnyHost = hasEnded || (request.IsOfBackup && Series.IsOfJob(job)),
+            }.FindAsync(state, then.Select(one => one.Copy), moment, cancellation)
+            : null;
+        if (newer is not null && (newer.HasChanges || !Series.HasDeletedFiles(job)))
         {
             var isMissed = hasEnded || newer.HasChanges;
             return

@@ -31,7 +31,8 @@ internal static class BackupCall
             }
             catch (RestoreException e)
             {
-                var advice = await FindCopiesAsync(call, cancellation)
+                var advice = await FindKeptAsync(call, cancellation)
+                    ?? await FindCopiesAsync(call, cancellation)
                     ?? await FindOtherHostsAsync(call, cancellation)
                     ?? await FindAbsolutePathsAsync(call, cancellation);
                 if (advice is not null)
@@ -43,7 +44,12 @@ internal static class BackupCall
     private static async Task<ExitCode> RunAsync(Command command, CommandCall call, CancellationToken cancellation)
     {
         if (!call.Has("backup"))
+        {
+            // It would be copied from the store itself.
+            if (call.Option("to") is not null && await FindKeptAsync(call, cancellation) is { } kept)
+                throw new UsageException($"restore: {kept}");
             return await command(await PastLinks.FollowAsync(call, cancellation), cancellation);
+        }
         if (call.Services.Gate.Daemon is not null)
             throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
         // A check reads the catalog when it needs it.
@@ -161,6 +167,11 @@ internal static class BackupCall
             Source = copies.Count > 1 && chosen.IsSeries ? chosen.Source : null,
         };
     }
+
+    private static async Task<string?> FindKeptAsync(CommandCall call, CancellationToken cancellation) =>
+        call.Request is { Command: CommandNames.Restore, Args: [_] } && !call.Has("backup") && !call.Has("from")
+            ? await FormerSources.AdviseAsync(call.Services.Config, call.Services.State, call.Path(), cancellation)
+            : null;
 
     // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.
     private static async Task<string?> FindCopiesAsync(CommandCall call, CancellationToken cancellation)

@@ -35,7 +35,8 @@ internal static class VersionsHandler
             await call.Sink.OutputAsync($"{removed.Directory} was removed as orphaned, and its copy is {removed.Stores[0]}:{removed.Copy}; 'holdfast restore' brings it back", cancellation);
             return ExitCode.Failed;
         }
-        await call.Sink.OutputAsync($"{where.Store}:{where.Path}: no copies found", cancellation);
+        var kept = await FormerSources.AdviseAsync(call.Services.Config, call.Services.State, where, cancellation);
+        await call.Sink.OutputAsync(kept ?? $"{where.Store}:{where.Path}: no copies found", cancellation);
         return ExitCode.Failed;
     }
 

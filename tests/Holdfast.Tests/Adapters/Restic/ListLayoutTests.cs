@@ -108,11 +108,7 @@ public sealed class ListLayoutTests : IDisposable
         await Stage.DayAsync();
         File.Delete(Stage.Place("data/a/gone"));
         File.Delete(Stage.Place("data/a/inner/gone"));
-        for (var day = 2; day <= 5; day++)
-        {
-            Stage.Write("data/f", $"{day}");
-            await Stage.DayAsync();
-        }
+        await ExpireAsync();
 
         _repository.LoseState();
 
@@ -141,11 +137,7 @@ public sealed class ListLayoutTests : IDisposable
         await RunAsync();
         Configure("two", "keep: { last: 1 }");
         await RunAsync();
-        for (var day = 2; day <= 5; day++)
-        {
-            Stage.Write("data/f", $"{day}");
-            await Stage.DayAsync();
-        }
+        await ExpireAsync();
 
         _repository.LoseState();
 
@@ -159,6 +151,60 @@ public sealed class ListLayoutTests : IDisposable
             Stage.Time.Advance(TimeSpan.FromSeconds(seconds));
             return _repository.RunAsync("run");
         }
+    }
+
+    [Fact]
+    public async Task A_deleted_file_comes_back_as_the_job_had_it_and_not_as_restic_had_before()
+    {
+        Configure("two", "keep: { last: 1 }");
+        Stage.Write("data/thesis", "early");
+        Stage.Write("data/f", "1");
+        Stage.Write("two/g", "1");
+        _repository.Create();
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            "2025-01-01 00:00:00",
+            Stage.Place("data"),
+            Stage.Place("two")
+        );
+        Stage.Write("data/thesis", "finished");
+        await Stage.DayAsync();
+        File.Delete(Stage.Place("data/thesis"));
+        await ExpireAsync();
+        string[] restore = ["restore", Stage.Place("data/thesis")];
+
+        await _repository.RunAsync([.. restore, "--backup", "./one", "--password-file", "password", "--to", "./back"]);
+        await _repository.RunAsync(restore);
+
+        Assert.Equal(("finished", "finished"), (Stage.Read("back/thesis"), Stage.Read("data/thesis")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_source_that_has_left_the_job_leads_to_its_kept_copies(bool hasExpired)
+    {
+        Configure("two", "keep: { last: 1 }");
+        Stage.Write("data/f", "1");
+        Stage.Write("two/g", "saved");
+        await Stage.DayAsync();
+        Configure("two", "keep: { last: 1 }", from: "[data]");
+        var run = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
+        await _repository.RunAsync("approve", run.GetProperty("id").GetString()!);
+        if (hasExpired)
+            await ExpireAsync();
+        Stage.Write("two/g", "damaged");
+
+        var restored = await Stage.RunAsync(ExitCode.Usage, "restore", "two:g", "--to", "./back");
+        File.Delete(Stage.Place("two/g"));
+        var listed = await Stage.RunAsync(ExitCode.Failed, "versions", "two:g");
+        var purged = (await Stage.TryAsync("purge", "two:g")).Told;
+        await _repository.RunAsync("restore", "one:two/g", "--to", "./back");
+
+        Assert.Contains(hasExpired ? "one:two/g" : "removes two/g", purged, StringComparison.Ordinal);
+        Assert.All([restored, listed], one => Assert.Contains("one:two/g", one, StringComparison.Ordinal));
+        Assert.Equal(["g=saved"], Stage.Tree("back"));
     }
 
     [Fact]
@@ -176,6 +222,15 @@ public sealed class ListLayoutTests : IDisposable
         Assert.Equal(["data/f=of data"], Stage.Tree("rest"));
         await Stage.RunAsync(ExitCode.Done, "run");
         Assert.Equal(["data/f=of data", "two/g=of two"], await _repository.RestoreAsync("--at", "last"));
+    }
+
+    private async Task ExpireAsync()
+    {
+        for (var day = 2; day <= 5; day++)
+        {
+            Stage.Write("data/f", $"{day}");
+            await Stage.DayAsync();
+        }
     }
 
     private void Configure(string second, string settings = "", string from = "[data, two]") =>
