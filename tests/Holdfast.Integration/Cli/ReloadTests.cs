@@ -78,7 +78,7 @@ public sealed class ReloadTests
         (await lab.RunAsync("run", "mirror")).Ended(0);
 
         Assert.Equal((false, true), (File.Exists(lab.Copy("secret")), File.Exists(lab.Copy("public"))));
-        await File.AppendAllTextAsync(patterns, "[\n", Cancellation);
+        await File.AppendAllTextAsync(patterns, "![\n", Cancellation);
         Assert.Equal("failed", Configuration(await lab.RunAsync("status", "--json")));
         await File.WriteAllTextAsync(patterns, "", Cancellation);
         (await lab.RunAsync("run", "mirror")).Ended(0);
