@@ -142,6 +142,13 @@ internal sealed class RecordedNames
         }
     }
 
+    /// <summary>Takes each directory for the source of its name, unless the place of that is recorded. A guess.</summary>
+    public void AssumePlaces(IEnumerable<TreePath> directories)
+    {
+        foreach (var location in directories.Where(_ => _places.Count > 0).Select(one => $"/{one.Utf8}"))
+            _places.TryAdd(ConfigInit.SourceNameOf(location), location);
+    }
+
     /// <summary>Forgets a name, because its account got the number after the files did.</summary>
     public void Forget(string name)
     {

@@ -189,9 +189,7 @@ public sealed class ListLayoutTests : IDisposable
         Stage.Write("data/f", "1");
         Stage.Write("two/g", "saved");
         await Stage.DayAsync();
-        Configure("two", "keep: { last: 1 }", from: "[data]");
-        var run = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
-        await _repository.RunAsync("approve", run.GetProperty("id").GetString()!);
+        await DropSecondAsync();
         if (hasExpired)
             await ExpireAsync();
         Stage.Write("two/g", "damaged");
@@ -205,6 +203,33 @@ public sealed class ListLayoutTests : IDisposable
         Assert.Contains(hasExpired ? "one:two/g" : "removes two/g", purged, StringComparison.Ordinal);
         Assert.All([restored, listed], one => Assert.Contains("one:two/g", one, StringComparison.Ordinal));
         Assert.Equal(["g=saved"], Stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task An_early_snapshot_of_restic_does_not_pass_for_a_source_that_has_left_the_job()
+    {
+        Configure("two", "keep: { last: 1 }");
+        Stage.Write("data/f", "1");
+        Stage.Write("two/g", "early");
+        _repository.Create();
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            "2025-01-01 00:00:00",
+            Stage.Place("data"),
+            Stage.Place("two")
+        );
+        Stage.Write("two/h", "late");
+        await Stage.DayAsync();
+        await DropSecondAsync();
+        await ExpireAsync();
+
+        var told = await Stage.RunAsync(
+            ExitCode.Failed,
+            ["restore", Stage.Place("two"), "--backup", "./one", "--password-file", "password", "--to", "./back"]
+        );
+
+        Assert.Contains("has saved later files of it", told, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -222,6 +247,13 @@ public sealed class ListLayoutTests : IDisposable
         Assert.Equal(["data/f=of data"], Stage.Tree("rest"));
         await Stage.RunAsync(ExitCode.Done, "run");
         Assert.Equal(["data/f=of data", "two/g=of two"], await _repository.RestoreAsync("--at", "last"));
+    }
+
+    private async Task DropSecondAsync()
+    {
+        Configure("two", "keep: { last: 1 }", from: "[data]");
+        var run = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
+        await _repository.RunAsync("approve", run.GetProperty("id").GetString()!);
     }
 
     private async Task ExpireAsync()
