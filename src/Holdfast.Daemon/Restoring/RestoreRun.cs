@@ -51,7 +51,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         };
         var planned = new List<Finding>();
         // Size and time of a file that is there prove nothing: it may be the damaged one. On a server each comparison is a download.
-        var check = !to.Facts.IsRemote ? CheckRule.Strict : CheckRule.Quick;
+        var check = to.Facts.IsRemote ? CheckRule.Quick : CheckRule.Strict;
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
         var isOwnTop =
             request.IsExact || (request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation)));

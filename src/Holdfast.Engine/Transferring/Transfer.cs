@@ -88,7 +88,7 @@ public sealed class Transfer(TransferJob job)
 
     private static TransferWindow CreateWindow(TransferJob job)
     {
-        var unsent = job.Progress.Bytes + (!job.Destination.Facts.IsRemote ? 0 : MaxBuffered);
+        var unsent = job.Progress.Bytes + (job.Destination.Facts.IsRemote ? MaxBuffered : 0);
         return new TransferWindow(job.Time, () => job.Progress.Bytes - unsent);
     }
 

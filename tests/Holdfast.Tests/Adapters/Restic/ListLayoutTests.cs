@@ -160,14 +160,7 @@ public sealed class ListLayoutTests : IDisposable
         Stage.Write("data/thesis", "early");
         Stage.Write("data/f", "1");
         Stage.Write("two/g", "1");
-        _repository.Create();
-        await _repository.ResticAsync(
-            "backup",
-            "--time",
-            "2025-01-01 00:00:00",
-            Stage.Place("data"),
-            Stage.Place("two")
-        );
+        await SaveByResticAsync();
         Stage.Write("data/thesis", "finished");
         await Stage.DayAsync();
         File.Delete(Stage.Place("data/thesis"));
@@ -211,14 +204,7 @@ public sealed class ListLayoutTests : IDisposable
         Configure("two", "keep: { last: 1 }");
         Stage.Write("data/f", "1");
         Stage.Write("two/g", "early");
-        _repository.Create();
-        await _repository.ResticAsync(
-            "backup",
-            "--time",
-            "2025-01-01 00:00:00",
-            Stage.Place("data"),
-            Stage.Place("two")
-        );
+        await SaveByResticAsync();
         Stage.Write("two/h", "late");
         await Stage.DayAsync();
         await DropSecondAsync();
@@ -247,6 +233,18 @@ public sealed class ListLayoutTests : IDisposable
         Assert.Equal(["data/f=of data"], Stage.Tree("rest"));
         await Stage.RunAsync(ExitCode.Done, "run");
         Assert.Equal(["data/f=of data", "two/g=of two"], await _repository.RestoreAsync("--at", "last"));
+    }
+
+    private async Task SaveByResticAsync()
+    {
+        _repository.Create();
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            "2025-01-01 00:00:00",
+            Stage.Place("data"),
+            Stage.Place("two")
+        );
     }
 
     private async Task DropSecondAsync()
