@@ -202,7 +202,7 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     /// <exception cref="CommandException">The state cannot be used, or another process uses it.</exception>
     public async Task<int> CarryOutAsync(ControlRequest request, Action<ControlEvent> onEvent, CancellationToken cancellation)
     {
-        var usable = Load().Required;
+        var usable = await LoadForAsync(request, new Sink(onEvent), cancellation);
         using var ownership = new StateOwnership(usable, context.IsRoot);
         try
         {
@@ -220,6 +220,17 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
         {
             throw new CommandException(ExitCode.Failed, StateDenial ?? problem.Message);
         }
+    }
+
+    // A file of filters may be among what was lost. Only an exact restore depends on it: it removes what is not excluded.
+    private async Task<HoldfastConfig> LoadForAsync(ControlRequest request, Sink sink, CancellationToken cancellation)
+    {
+        var loaded = Load();
+        if (loaded.Config is not null || CommandTable.Find(request.Command) is not { ReadsCopies: true } || request.Options.ContainsKey("exact")
+            || ConfigLoader.Load(Sources(ConfigFile, null) with { MayLackPatterns = true }).Config is not { } usable)
+            return loaded.Required;
+        foreach (var error in loaded.Errors) await sink.ErrorAsync($"warning: no job can run: {error}", cancellation);
+        return usable;
     }
 
     /// <summary>Why this user cannot use the state, and what helps; null when it is this user's.</summary>

@@ -33,6 +33,7 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private ExceptionDispatchInfo? _failure;
     private int _sinceSplit;
+    private (long Plain, long Packed) _added;
 
     // Two uploads would only share a slow connection, and each would need it to last twice as long.
     private volatile bool _isSlow = repository.Files.IsRemote;
@@ -62,11 +63,26 @@ internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
         {
             var (length, rawLength) = repository.Key.SealBlob(plain.Span, repository.Config.Compresses, buffer);
             await AddAsync(new PackedBlob(blob, 0, length, rawLength), buffer.AsMemory(0, length), cancellation);
+            if (!isTree)
+            {
+                lock (_gate)
+                    _added = (_added.Plain + plain.Length, _added.Packed + length);
+            }
             return blob.Id;
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>The bytes of files that were saved since the last call, before and after compression.</summary>
+    public (long Plain, long Packed) TakeAdded()
+    {
+        lock (_gate)
+        {
+            (var added, _added) = (_added, default);
+            return added;
         }
     }
 

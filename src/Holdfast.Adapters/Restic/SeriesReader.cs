@@ -131,7 +131,27 @@ internal sealed class SeriesReader(
             most = Math.Max(most, counted.Sum(one => one.Files));
         }
         var host = within.Exists(IsOfThisHost) || each.Count > 0 ? null : within.FirstOrDefault()?.Last.Host;
-        return most > 0 || host is not null ? (new Predecessor(host, most) { Sources = each }, trees) : null;
+        var samples = await _all.Where(one => one.Last is { Own: null, HasDeletedFiles: false } && trees.Count == 0)
+            .Where(one => !IsOfThisHost(one))
+            .SelectMany(one => sources, (one, source) => (one.Last, source))
+            .ToAsyncEnumerable()
+            .SelectMany(SampleAsync)
+            .ToListAsync(cancellation);
+        return most > 0 || host is not null || samples.Count > 0
+            ? (new Predecessor(host, most) { Sources = each, Samples = samples }, trees)
+            : null;
+
+        async ValueTask<IEnumerable<SavedInode>> SampleAsync(
+            (SnapshotFile Last, KeyValuePair<string, string> Source) one,
+            CancellationToken token
+        ) =>
+            await SourceSamples.ReadAsync(
+                reader,
+                one.Last,
+                TreePath.FromAbsolute(one.Source.Value),
+                SourceList.Is(list) ? TreePath.From(one.Source.Key) : TreePath.Root,
+                token
+            );
     }
 
     // What a series has of the directory of a source. Its snapshots can be of more than that, or of less.

@@ -361,7 +361,7 @@ internal sealed class SeriesWriter(
             Paths = [],
             Host = options.HostName,
             Tags = With([SnapshotFile.OwnTag], SnapshotFile.PinnedTag, last.IsPinned),
-            Others = SnapshotFile.Describe(last, parent?.Id, _repository.Time.GetUtcNow()),
+            Others = SnapshotFile.Describe(last, parent?.Id, open.Writer.TakeAdded(), _repository.Time.GetUtcNow()),
             Own = new OwnFields(header, run.Kind, catalog.Name, last.Number)
             {
                 Consistency = last.Consistency,

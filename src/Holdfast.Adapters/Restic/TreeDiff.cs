@@ -34,11 +34,8 @@ internal sealed class TreeDiff(BlobReader reader, Func<NodeChange, ValueTask> ta
     /// <summary>Whether nothing of a tree at some depth is left out, and all of its metadata can be read.</summary>
     public static bool IsValid(List<Node> nodes, int depth) =>
         depth <= MaxDepth
-        && nodes.TrueForAll(node => HasValidName(node) && NodeRows.IsReadable(node))
+        && nodes.TrueForAll(node => node.HasValidName && NodeRows.IsReadable(node))
         && nodes.DistinctBy(node => TreePath.Trusted(node.Name)).Count() == nodes.Count;
-
-    private static bool HasValidName(Node node) =>
-        node.Name.Length > 0 && !node.Name.AsSpan().Contains((byte)'/') && TreePath.IsValid(node.Name);
 
     private async Task CompareAsync(TreePath directory, Node? old, Node? tree, CancellationToken cancellation)
     {
@@ -88,7 +85,7 @@ internal sealed class TreeDiff(BlobReader reader, Func<NodeChange, ValueTask> ta
         {
             foreach (var node in await reader.ListAsync(tree, cancellation))
             {
-                if (!HasValidName(node) || !nodes.TryAdd(TreePath.Trusted(node.Name), node))
+                if (!node.HasValidName || !nodes.TryAdd(TreePath.Trusted(node.Name), node))
                     problem = $"it has the invalid or repeated name '{TreePath.Show(node.Name)}'";
             }
             return (nodes, problem);

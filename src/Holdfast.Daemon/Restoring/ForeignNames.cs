@@ -32,11 +32,11 @@ internal static class ForeignNames
     )
     {
         var found = new List<(string, StorePath)>();
-        if (OnMachine(config, path) is not { } place)
-            return found;
-        foreach (var copy in await ListSeriesAsync(config, state).ToListAsync(cancellation))
+        var series = await ListSeriesAsync(config, state).ToListAsync(cancellation);
+        var directories = series.Count == 0 ? [] : await ListDirectoriesAsync(config, state, path, cancellation);
+        foreach (var (copy, directory) in series.SelectMany(_ => directories, (copy, directory) => (copy, directory)))
         {
-            if (AsSavedIn(copy, place) is not { } wanted)
+            if (AsSavedIn(copy, PlaceIn(directory, path)) is not { } wanted)
                 continue;
             var names = state
                 .Snapshots.StatesOfAsync(copy.Pair, TreePath.Root, cancellation)
@@ -74,9 +74,24 @@ internal static class ForeignNames
         CancellationToken cancellation
     )
     {
-        if (OnMachine(config, path) is not { } place)
-            return null;
-        var parts = new List<SavedPart>();
+        foreach (var directory in await ListDirectoriesAsync(config, state, path, cancellation))
+        {
+            if (await FindAtAsync(state, repository, path, directory, moment, cancellation) is { } found)
+                return found;
+        }
+        return null;
+    }
+
+    private static async Task<(StorePath Name, SavedPart Part)?> FindAtAsync(
+        IStateDb state,
+        string repository,
+        StorePath path,
+        TreePath source,
+        Moment moment,
+        CancellationToken cancellation
+    )
+    {
+        var (place, parts) = (PlaceIn(source, path), new List<SavedPart>());
         foreach (var copy in await state.Versions.CopiesAsync(repository, cancellation))
         {
             if (
@@ -94,9 +109,9 @@ internal static class ForeignNames
             )
                 parts.Add(new SavedPart(copy, found));
         }
-        var own =
-            path.Store == SavedNames.InStore(path).Store ? OnMachine(config, path with { Path = TreePath.Root }) : null;
-        var tops = parts.SelectMany(part => part.Copy.Source == path.Store && own is { } top ? [top] : part.Copy.Tops);
+        var tops = parts.SelectMany(part =>
+            part.Copy.Source == path.Store && !SourceList.Is(path.Store) ? [source] : part.Copy.Tops
+        );
         var inner = tops.Where(top => place.IsIn(top)).Append(TreePath.Root).MaxBy(top => top.Depth);
         foreach (var part in parts.OrderByDescending(part => part.Found!.Snapshot.Time))
         {
@@ -183,10 +198,36 @@ internal static class ForeignNames
     private static TreePath Resolve(TreePath path) =>
         path.Utf8 is { } name ? TreePath.FromAbsolute(new SystemPathResolver().Resolve($"/{name}").Path) : path;
 
-    private static TreePath? OnMachine(HoldfastConfig config, StorePath path) =>
-        SavedNames.InStore(path) is var place && config.FindStore(place.Store)?.Path is { } directory
-            ? SourceList.Join(TreePath.FromAbsolute(directory), place.Path)
-            : (TreePath?)null;
+    private static TreePath PlaceIn(TreePath directory, StorePath path) =>
+        SourceList.Join(directory, SavedNames.InStore(path).Path);
+
+    // The directory of the store of a path, then those from which it has moved, the latest first.
+    private static async Task<List<TreePath>> ListDirectoriesAsync(
+        HoldfastConfig config,
+        IStateDb state,
+        StorePath path,
+        CancellationToken cancellation
+    )
+    {
+        var store = SavedNames.InStore(path).Store;
+        if (config.FindStore(store)?.Path is not { } location)
+            return [];
+        var now = TreePath.FromAbsolute(location);
+        var former = await (await state.Versions.CopiesAsync(path.Store, cancellation))
+            .Where(copy => !copy.IsForeign && copy.Source == path.Store)
+            .ToAsyncEnumerable()
+            .SelectMany(copy => state.Snapshots.StatesOfAsync(copy.Pair, TreePath.Root, cancellation).Reverse())
+            .Select(top => top.Row.Extra?.Names)
+            .OfType<RecordedSource>()
+            .SelectMany(names => SourceList.StoresOf(names.List ?? path.Store).Zip(SourceList.StoresOf(names.Location)))
+            .Where(one => one.First == store && one.Second.StartsWith('/'))
+            .Select(one => TreePath.FromAbsolute(one.Second))
+            // In a directory above or below, the same path is another file.
+            .Where(directory => !directory.Overlaps(now))
+            .Distinct()
+            .ToListAsync(cancellation);
+        return [now, .. former];
+    }
 
     // Names in a snapshot are relative to its top, or to the location of each entry there.
     private static IEnumerable<TreePath> NamesIn(RecordedSource? source, TreePath wanted) =>

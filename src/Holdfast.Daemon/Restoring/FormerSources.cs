@@ -7,8 +7,8 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>Finds the copies of a store that has left the list of a job. The configuration no longer leads to them.</summary>
 internal static class FormerSources
 {
-    /// <summary>Says under which names a path of such a store is kept; null for other paths.</summary>
-    public static async Task<string?> AdviseAsync(
+    /// <summary>The names that a path of such a store still has in those lists; none for other paths.</summary>
+    public static async Task<List<StorePath>> NamesOfAsync(
         HoldfastConfig config,
         IStateDb state,
         StorePath where,
@@ -17,26 +17,22 @@ internal static class FormerSources
     {
         var copying = config.Jobs.Where(job => job.CopiesFiles).ToList();
         if (
-            config.FindStore(where.Store) is null
+            SourceList.Is(where.Store)
             || copying.Exists(job => job.Sources.Contains(where.Store) || job.To.Contains(where.Store))
         )
-            return null;
+            return [];
         var saved = SourceList.Join(TreePath.From(where.Store), where.Path);
-        var places = await copying
-            .Where(job => job.KindInfo.KeepsVersions)
-            .SelectMany(job => job.To)
-            .Distinct()
+        return await copying
+            .Where(job => job.KindInfo.KeepsVersions && SourceList.Is(job.From))
             .ToAsyncEnumerable()
             .Where(HasPathAsync)
-            .Select(store => $"{store}:{saved}")
+            .Select(job => new StorePath(job.From!, saved))
+            .Distinct()
             .ToListAsync(cancellation);
-        return places.Count == 0
-            ? null
-            : $"No job saves {where.Store} any more; name its kept copy instead: {string.Join(" or ", places)}";
 
-        async ValueTask<bool> HasPathAsync(string store, CancellationToken token) =>
-            await (await state.Versions.CopiesAsync(store, token))
-                .Where(copy => SourceList.Is(copy.Source) && copy.Host.Length == 0)
+        async ValueTask<bool> HasPathAsync(JobConfig job, CancellationToken token) =>
+            await (await state.Versions.CopiesAsync(job.From!, token))
+                .Where(copy => copy.Host.Length == 0)
                 .ToAsyncEnumerable()
                 .AnyAsync((copy, _) => state.Snapshots.StatesOfAsync(copy.Pair, saved, token).AnyAsync(token), token);
     }

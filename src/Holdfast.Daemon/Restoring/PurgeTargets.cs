@@ -31,7 +31,13 @@ internal sealed class PurgeTargets(
     {
         if (config.IsDestination(path.Store))
             return [new PurgeTarget(path.Store, path)];
-        var found = names.Of(path).Concat(names.Below(path).Select(inner => inner.Name)).SelectMany(CopiesOf).ToList();
+        var kept = await FormerSources.NamesOfAsync(config, state, path, cancellation);
+        var found = names
+            .Of(path)
+            .Concat(kept)
+            .Concat(names.Below(path).Select(inner => inner.Name))
+            .SelectMany(CopiesOf)
+            .ToList();
         var former = await FindFormerAsync(path, [.. found.Select(one => one.Store)], cancellation);
         // The jobs of a store of files share one tree, so one plan covers a path for all of them.
         found.AddRange([

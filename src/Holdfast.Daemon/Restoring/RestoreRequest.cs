@@ -74,11 +74,13 @@ public sealed record RestoreRequest
     internal bool IsOfAllSources { get; init; }
 
     /// <summary>The restores that put it back into a source: one for each store of a list that it touches.</summary>
-    internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source)
+    /// <param name="source">The store or list.</param>
+    /// <param name="former">A store that has left the list, and was named.</param>
+    internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source, string? former = null)
     {
         if (!SourceList.Is(source)) return [(this, source)];
         var parts = (
-            from name in SourceList.StoresOf(source)
+            from name in former is null ? SourceList.StoresOf(source) : [former]
             let top = TreePath.From(name)
             where Path.IsRoot || Path.IsIn(top)
             let chosen = Chosen?.Where(path => path.IsIn(top)).Select(SourceList.Within).ToList()

@@ -136,6 +136,7 @@ public static class PlanGuard
         else if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
             refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.Predecessor?.LeftOut is [_, ..] leftOut) refusals.Add(LeftOutByRestic(leftOut));
+        if (plan.Predecessor?.FormerName is { } former) refusals.Add(SavedUnder(former));
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
             refusals.Add(new Refusal(RunReasons.MaxDelete, Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
         else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal(RunReasons.MaxDelete, bytes, true) { Doubts = new Doubts { Removals = true } });
@@ -300,6 +301,13 @@ public static class PlanGuard
         var more = entries.Count > FewFiles ? $" and {HumanFormat.Count(entries.Count - FewFiles)} more" : "";
         var message = $"this is the first run over its source, and it would save what restic has left out: {string.Join(", ", named)}{more}. "
             + "Nothing was changed. Exclude these in the job, or approve the run";
+        return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
+    private static Refusal SavedUnder(string host)
+    {
+        var message = $"restic has saved these very files under the host name {host}, so this run would neither continue its history nor notice what it has left out. "
+            + $"Nothing was changed. Add 'snapshot-host: {host}' to the store, or --host to 'holdfast backup'; if this machine is a clone of that one, approve the run";
         return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

@@ -8,9 +8,18 @@ public sealed record Predecessor(string? Host, long Files)
     /// <summary>The files that it had of each source of a list, by the directory of that, as far as they are known.</summary>
     public IReadOnlyDictionary<TreePath, long> Sources { get; init; } = new Dictionary<TreePath, long>();
 
+    /// <summary>Some files that restic has saved of the sources under other host names, if it has none under this one.</summary>
+    public IReadOnlyList<SavedInode> Samples { get; init; } = [];
+
+    /// <summary>The host name under which restic has saved the very files that the source has; null for none.</summary>
+    public string? FormerName { get; init; }
+
     /// <summary>The mount points of which restic has saved files, and the first run would save none.</summary>
     public IReadOnlyList<Entry> LostMounts { get; init; } = [];
 
     /// <summary>What restic has left out and the first run would save, the largest first.</summary>
     public IReadOnlyList<(TreePath Path, long Bytes)> LeftOut { get; init; } = [];
 }
+
+/// <summary>A file in a snapshot of some host, by its path in the job. A copy of it has another inode or change time.</summary>
+public sealed record SavedInode(string Host, TreePath Path, ulong Inode, long Ctime);

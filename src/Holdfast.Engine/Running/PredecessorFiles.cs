@@ -46,9 +46,31 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
             {
                 LostMounts = await earlier.FindLostMountsAsync(cancellation),
                 LeftOut = await earlier.FindLeftOutAsync(cancellation),
+                FormerName = await FindFormerNameAsync(source, found.Samples, cancellation),
             },
             found.Host is { } host ? [NewHistory(request, host)] : await earlier.FindExcludedAsync(cancellation)
         );
+    }
+
+    private static async Task<string?> FindFormerNameAsync(
+        IStore source,
+        IEnumerable<SavedInode> samples,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var (host, path, inode, ctime) in samples)
+        {
+            try
+            {
+                if (await source.StatAsync(path, cancellation) is { } now && (now.Inode, now.Ctime) == (inode, ctime))
+                    return host;
+            }
+            catch (StoreException)
+            {
+                // The scan reports what it cannot read.
+            }
+        }
+        return null;
     }
 
     private static Finding NewHistory(RunRequest request, string host) =>
@@ -57,7 +79,7 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
             Severity.Warning,
             TreePath.Root,
             $"this machine begins a history of its own; {host} has one of a job with the same name, or of the same directories",
-            $"if it replaces that machine, add 'snapshot-host: {host}' to the store"
+            $"if it replaces that machine, add 'snapshot-host: {host}' to the store; a further machine needs nothing"
         )
         {
             Store = request.Destination.Facts.Name,

@@ -60,6 +60,9 @@ internal sealed class Node
     /// <summary>Where the digits of <see cref="Subtree"/> begin in that text.</summary>
     public int SubtreeAt { get; set; }
 
+    /// <summary>Whether the name is that of one entry, and leads nowhere else.</summary>
+    public bool HasValidName => Name.Length > 0 && !Name.AsSpan().Contains((byte)'/') && TreePath.IsValid(Name);
+
     public bool IsDirectory => Type == NodeTypes.Directory;
 
     /// <summary>A node with the same fields.</summary>

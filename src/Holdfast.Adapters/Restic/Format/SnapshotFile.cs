@@ -166,7 +166,12 @@ internal sealed record SnapshotFile
         };
 
     /// <summary>The fields of a new snapshot that only restic shows.</summary>
-    public static string Describe(Snapshot snapshot, ObjectId? parent, DateTimeOffset now) =>
+    public static string Describe(
+        Snapshot snapshot,
+        ObjectId? parent,
+        (long Plain, long Packed) added,
+        DateTimeOffset now
+    ) =>
         Encoding.UTF8.GetString(
             Json.Write(json =>
             {
@@ -180,6 +185,9 @@ internal sealed record SnapshotFile
                 json.WriteString("backup_end", now);
                 json.WriteNumber("files_new", snapshot.Added);
                 json.WriteNumber("files_changed", snapshot.Changed);
+                json.WriteNumber("files_unmodified", Math.Max(0, snapshot.Files - snapshot.Added - snapshot.Changed));
+                json.WriteNumber("data_added", added.Plain);
+                json.WriteNumber("data_added_packed", added.Packed);
                 json.WriteNumber("total_files_processed", snapshot.Files);
                 json.WriteNumber("total_bytes_processed", snapshot.Bytes);
                 json.WriteEndObject();

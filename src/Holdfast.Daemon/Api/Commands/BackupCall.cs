@@ -31,8 +31,7 @@ internal static class BackupCall
             }
             catch (RestoreException e)
             {
-                var advice = await FindKeptAsync(call, cancellation)
-                    ?? await FindCopiesAsync(call, cancellation)
+                var advice = await FindCopiesAsync(call, cancellation)
                     ?? await FindOtherHostsAsync(call, cancellation)
                     ?? await FindAbsolutePathsAsync(call, cancellation);
                 if (advice is not null)
@@ -44,12 +43,10 @@ internal static class BackupCall
     private static async Task<ExitCode> RunAsync(Command command, CommandCall call, CancellationToken cancellation)
     {
         if (!call.Has("backup"))
-        {
-            // It would be copied from the store itself.
-            if (call.Option("to") is not null && await FindKeptAsync(call, cancellation) is { } kept)
-                throw new UsageException($"restore: {kept}");
-            return await command(await PastLinks.FollowAsync(call, cancellation), cancellation);
-        }
+            return await command(
+                await WithKeptPathAsync(await PastLinks.FollowAsync(call, cancellation), cancellation),
+                cancellation
+            );
         if (call.Services.Gate.Daemon is not null)
             throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
         // A check reads the catalog when it needs it.
@@ -168,10 +165,16 @@ internal static class BackupCall
         };
     }
 
-    private static async Task<string?> FindKeptAsync(CommandCall call, CancellationToken cancellation) =>
-        call.Request is { Command: CommandNames.Restore, Args: [_] } && !call.Has("backup") && !call.Has("from")
-            ? await FormerSources.AdviseAsync(call.Services.Config, call.Services.State, call.Path(), cancellation)
-            : null;
+    private static async Task<CommandCall> WithKeptPathAsync(CommandCall call, CancellationToken cancellation) =>
+        call.HasPath
+        && call.Request.Command is CommandNames.Restore or CommandNames.List or CommandNames.Usage
+        && await FormerSources.NamesOfAsync(call.Services.Config, call.Services.State, call.Path(), cancellation)
+            is [var kept, ..]
+            ? call with
+            {
+                Kept = kept,
+            }
+            : call;
 
     // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.
     private static async Task<string?> FindCopiesAsync(CommandCall call, CancellationToken cancellation)

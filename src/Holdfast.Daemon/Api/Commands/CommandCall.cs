@@ -17,6 +17,9 @@ internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Se
     /// <summary>The source that had the given path, if the backup is a repository with several; otherwise null.</summary>
     public string? Source { get; init; }
 
+    /// <summary>The name of the given path in a list that its store has left; null for other paths.</summary>
+    public StorePath? Kept { get; init; }
+
     /// <summary>The first argument.</summary>
     /// <exception cref="UsageException">There is none.</exception>
     public string FirstArg(string what) => Request.Args.Count > 0 ? Request.Args[0] : throw new UsageException($"{Request.Command}: {what} is required");
@@ -29,6 +32,7 @@ internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Se
     /// <exception cref="JobException">It is not inside a configured store.</exception>
     public StorePath Path()
     {
+        if (Kept is { } kept) return kept;
         var text = Option("path-b64") is { } bytes ? ByteText.FromBase64(bytes) ?? throw new UsageException($"{Request.Command}: path-b64 is not valid Base64") : FirstArg("path");
         if (text.Contains('\0', StringComparison.Ordinal)) throw new UsageException($"{Request.Command}: a path cannot contain a NUL character");
         var paths = new StorePaths(Services.Config, Services.Paths);

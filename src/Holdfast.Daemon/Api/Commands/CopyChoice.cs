@@ -308,7 +308,7 @@ internal static class CopyChoice
     {
         var (parts, exit) = (
             request
-                .ForStoresOf(request.Store!)
+                .ForStoresOf(request.Store!, call.Kept is { } kept ? SavedNames.InStore(kept).Store : null)
                 .OrderBy(one => OwnerMap.RankOf(call.Services.Config.FindStore(one.Store)?.Path))
                 .ToList(),
             ExitCode.Done

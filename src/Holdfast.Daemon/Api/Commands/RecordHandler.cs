@@ -220,8 +220,7 @@ internal static class RecordHandler
         return runs.Count > 0
             ? runs
             : throw new JobException(
-                await FormerSources.AdviseAsync(services.Config, services.State, where, cancellation)
-                    ?? $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
+                $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
             );
 
         async Task AddFailedAsync(string id, string store, string cause)

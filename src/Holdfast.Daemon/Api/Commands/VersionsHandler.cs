@@ -14,7 +14,8 @@ internal static class VersionsHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var (where, rows) = (call.Path(), new List<CopyRow>());
-        foreach (var name in call.Services.Names.Of(where))
+        var kept = await FormerSources.NamesOfAsync(call.Services.Config, call.Services.State, where, cancellation);
+        foreach (var name in call.Services.Names.Of(where).Concat(kept))
         {
             // The file itself is listed once.
             rows.AddRange((await ListAsync(call, name, cancellation)).Where(row => name == where || row.Store != name.Store));
@@ -35,8 +36,7 @@ internal static class VersionsHandler
             await call.Sink.OutputAsync($"{removed.Directory} was removed as orphaned, and its copy is {removed.Stores[0]}:{removed.Copy}; 'holdfast restore' brings it back", cancellation);
             return ExitCode.Failed;
         }
-        var kept = await FormerSources.AdviseAsync(call.Services.Config, call.Services.State, where, cancellation);
-        await call.Sink.OutputAsync(kept ?? $"{where.Store}:{where.Path}: no copies found", cancellation);
+        await call.Sink.OutputAsync($"{where.Store}:{where.Path}: no copies found", cancellation);
         return ExitCode.Failed;
     }
 

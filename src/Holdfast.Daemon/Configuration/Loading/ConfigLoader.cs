@@ -31,7 +31,7 @@ public static class ConfigLoader
         overrides.Defaults(sources.StateDirectory, outside, top);
 
         var filterFiles = new Dictionary<string, byte[]?>(StringComparer.Ordinal);
-        byte[]? Read(string path, string field, Origin origin) => filterFiles[path] = ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, field, origin, errors);
+        byte[]? Read(string path, string field, Origin origin) => filterFiles[path] = ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, field, origin, sources.MayLackPatterns ? warnings : errors);
         var filters = new FilterLoader(errors, warnings, Read, new PatternPaths(sources.Environment.GetValueOrDefault("HOME"), sources.Paths), new ExcludeFiles(errors, warnings, Read, sources.Environment, sources.Paths));
         var config = new ConfigBuilder(settings, file, sources.StateDirectory, filters.Load, sources.Paths).Build();
         new ReferenceValidator(settings, config, errors, warnings).Check(sources);

@@ -14,6 +14,9 @@ public sealed record ConfigSources
     /// <summary>Whether it is still to get its first store, which a configuration otherwise must have.</summary>
     public bool MayLackStores { get; init; }
 
+    /// <summary>Whether a file of filters that cannot be read is only a warning. No job may run with the result.</summary>
+    public bool MayLackPatterns { get; init; }
+
     /// <summary>Values from the command line, by path of the field: <c>log-file</c>, <c>jobs.mirror.every</c>. Lists are parted by commas.</summary>
     public IReadOnlyDictionary<string, string> Flags { get; init; } = new Dictionary<string, string>();
 

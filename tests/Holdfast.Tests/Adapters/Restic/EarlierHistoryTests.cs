@@ -176,7 +176,8 @@ public sealed class EarlierHistoryTests : IDisposable
         Begin();
         await _repository.ResticAsync("backup", "--time", "2025-10-01 00:00:00", "--host", "old", Stage.Place("data"));
         File.Delete(Stage.Place("data/gone"));
-        await _repository.RunAsync("run", "backup");
+        var asked = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
+        await _repository.RunAsync("approve", asked.GetProperty("id").GetString()!);
 
         Assert.Contains("not searched: old", await Stage.RunAsync(null, command), StringComparison.Ordinal);
     }
@@ -367,7 +368,7 @@ public sealed class EarlierHistoryTests : IDisposable
         var told = await _repository.RunAsync("restore", "data:.", "--at", "last", "--to", "./back");
 
         Assert.Contains("another machine, 'restic@web:", told, StringComparison.Ordinal);
-        Assert.Contains("snapshot-host: web", await _repository.RunAsync("run", "backup"), StringComparison.Ordinal);
+        Assert.Contains("snapshot-host: web", await Stage.RunAsync(ExitCode.Refused, "run"), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -114,6 +114,27 @@ public sealed class ExcludeFileTests : IDisposable
         Assert.Equal(isNamed, told.Contains("restic has left out www/**/.env;", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("exclude-file")]
+    [InlineData("filter-from")]
+    public async Task A_lost_file_of_patterns_stops_runs_but_can_be_restored(string field)
+    {
+        _repository.Configure($"{field}: data/patterns");
+        Stage.Write("data/patterns", "*.tmp");
+        Stage.Write("data/left.tmp", "excluded");
+        await _repository.RunAsync("run");
+        File.Delete(Stage.Place("data/patterns"));
+
+        await Stage.RunAsync(ExitCode.Usage, "run");
+        await Stage.RunAsync(ExitCode.Usage, "restore", "data:.", "--exact");
+        var told = await _repository.RunAsync("restore", "data:patterns");
+
+        Assert.Contains("no job can run", told, StringComparison.Ordinal);
+        Assert.Equal("*.tmp", Stage.Read("data/patterns"));
+        await _repository.RunAsync("run");
+        Assert.Equal([Stage.Place("data/patterns")], await ListLatestAsync());
+    }
+
     private async Task<string[]> ListLatestAsync() =>
         [
             .. (await _repository.ResticAsync("ls", "--json", "latest"))

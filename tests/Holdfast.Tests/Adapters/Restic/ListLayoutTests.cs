@@ -187,15 +187,16 @@ public sealed class ListLayoutTests : IDisposable
             await ExpireAsync();
         Stage.Write("two/g", "damaged");
 
-        var restored = await Stage.RunAsync(ExitCode.Usage, "restore", "two:g", "--to", "./back");
+        await _repository.RunAsync("restore", "two:g", "--to", "./back");
         File.Delete(Stage.Place("two/g"));
-        var listed = await Stage.RunAsync(ExitCode.Failed, "versions", "two:g");
+        var listed = await _repository.RunAsync("versions", "two:g");
+        await _repository.RunAsync("restore", Stage.Place("two/g"));
         var purged = (await Stage.TryAsync("purge", "two:g")).Told;
-        await _repository.RunAsync("restore", "one:two/g", "--to", "./back");
 
-        Assert.Contains(hasExpired ? "one:two/g" : "removes two/g", purged, StringComparison.Ordinal);
-        Assert.All([restored, listed], one => Assert.Contains("one:two/g", one, StringComparison.Ordinal));
         Assert.Equal(["g=saved"], Stage.Tree("back"));
+        Assert.Contains("one:two/g", listed, StringComparison.Ordinal);
+        Assert.Equal("saved", Stage.Read("two/g"));
+        Assert.Contains("removes two/g", purged, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Holdfast.Contracts;
 using Holdfast.Tests.Cli;
 
@@ -167,6 +168,76 @@ public sealed class MovingFromResticTests : IDisposable
         var told = await Stage.RunAsync(ExitCode.Usage, "restore", "data:.", "--to", "back");
 
         Assert.Contains("--to ./back", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data")]
+    [InlineData(".")]
+    public async Task A_first_run_asks_if_restic_has_saved_its_very_files_under_another_host_name(string saved)
+    {
+        Stage.Write("data/inner/file", "content");
+        Stage.Write("data/secret", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--host", "box", "-e", "secret", "-e", "one", Stage.Place(saved));
+
+        var told = await Stage.RunAsync(ExitCode.Refused, "run");
+        _repository.Configure("", "snapshot-host: box");
+
+        Assert.Contains("Add 'snapshot-host: box'", told, StringComparison.Ordinal);
+        await AskAsync("secret");
+        Assert.Single(await _repository.ListByResticAsync());
+    }
+
+    [Fact]
+    public async Task A_first_run_does_not_ask_if_another_machine_has_saved_equal_files()
+    {
+        Stage.Write("data/file", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--host", "box", Stage.Place("data"));
+        Stage.Write("copy", "content");
+        File.Move(Stage.Place("copy"), Stage.Place("data/file"), overwrite: true);
+
+        Assert.Contains("(new-history)", await _repository.RunAsync("run"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data")]
+    [InlineData("[data, two]")]
+    public async Task The_history_of_restic_follows_a_source_that_has_moved(string sources)
+    {
+        Change("from: data", $"from: {sources}");
+        Stage.Write("two/file", "other");
+        Stage.Write("data/file", "early");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 00:00:00", Stage.Place("data"));
+        Stage.Write("data/file", "later!");
+        await Stage.DayAsync();
+        Directory.Move(Stage.Place("data"), Stage.Place("moved"));
+        Change("path: data", "path: moved");
+        await Stage.DayAsync();
+
+        var listed = await _repository.RunAsync("versions", "data:file");
+        await _repository.RunAsync("restore", "data:file", "--at", "2025-06-01", "--to", "./back");
+        var purged = await Stage.RunAsync(ExitCode.Refused, "purge", "data:file");
+
+        Assert.Equal(["file=early"], Stage.Tree("back"));
+        Assert.All([listed, purged], told => Assert.Contains("restic:", told, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_snapshot_tells_restic_how_much_it_has_added()
+    {
+        Stage.Write("data/same", "content");
+        await Stage.DayAsync();
+        _repository.WriteNoise("new", 50_000);
+        await Stage.DayAsync();
+
+        var listed = JsonElement.Parse(await _repository.CurrentResticAsync("snapshots", "--json"));
+        var summary = listed[1].GetProperty("summary");
+
+        Assert.Equal(1, summary.GetProperty("files_unmodified").GetInt64());
+        Assert.Equal(50_000, summary.GetProperty("data_added").GetInt64());
+        Assert.InRange(summary.GetProperty("data_added_packed").GetInt64(), 50_000, 50_100);
     }
 
     private async Task<string> AskAboutCacheAsync()
