@@ -93,6 +93,52 @@ public sealed class DiskTests : IDisposable
         Assert.Equal("new", File.ReadAllText(Assert.Single(Directory.GetFiles(directory))));
     }
 
+    [Fact]
+    public void Names_that_were_written_to_NTFS_as_they_are_can_be_replaced_and_removed()
+    {
+        using var disk = new MountedDisk("ntfs");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; mkdir 10:30; echo old > '10:30/what?'; cp -a 10:30 \"$2\"", Source, disk.Path);
+        Assert.Equal("", Run("run", "backup"));
+        Shell.Run("cd \"$1\"; echo newer > '10:30/what?'", Source);
+        // A probe of the file system that is killed leaves these.
+        Shell.Run("cd \"$1\"/.holdfast/tmp; mkdir probe-1; touch probe-1/a. 'probe-1/a*:'", disk.Path);
+
+        Assert.Equal("", Run("run", "backup"));
+
+        Assert.Equal("", Shell.Try("diff -r --exclude=.holdfast \"$1\" \"$2\"", Source, disk.Path).Output);
+        Assert.False(Directory.Exists(Path.Combine(disk.Path, ".holdfast/tmp/probe-1")));
+        Assert.Equal("", Run("verify", "--read"));
+    }
+
+    [Fact]
+    public void A_name_that_NTFS_has_in_both_forms_is_listed_once()
+    {
+        using var disk = new MountedDisk("ntfs");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; mkdir 10:30; echo old > 10:30/file", Source);
+        Assert.Equal("", Run("run", "backup"));
+        Shell.Run("cd \"$1\"; cp -a 10:30 \"$2\"; echo newer > 10:30/file", Source, disk.Path);
+
+        Assert.Equal("", Run("run", "backup"));
+
+        Assert.Equal("newer\nold\n", Shell.Run("cd \"$1\"; cat 10：30/file 10:30/file", disk.Path));
+    }
+
+    [Fact]
+    public void A_name_with_a_dot_at_its_end_is_not_taken_for_the_one_without()
+    {
+        using var disk = new MountedDisk("exfat");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; echo first > a", Source);
+        Assert.Equal("", Run("run", "backup"));
+        Shell.Run("cd \"$1\"; echo second > a.", Source);
+
+        Assert.Equal("", Run("run", "backup"));
+
+        Assert.Equal("first\nsecond\n", Shell.Run("cd \"$1\"; cat a a．", disk.Path));
+    }
+
     [Theory]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]

@@ -60,11 +60,13 @@ internal sealed class CaseVariants
     }
 
     /// <summary>
-    /// Whether a stored name is that of a link which has a variant beside it. Earlier versions missed such a link, and
-    /// stored its name again. The variant is the newer one.
+    /// Whether a stored name is that of a link which has a variant beside it, or an original one beside its portable form.
+    /// Earlier versions missed such an entry, and stored its name again. That is the newer one.
     /// </summary>
     public bool IsSuperseded(int directory, ReadOnlySpan<byte> stored)
     {
+        var portable = PortableNames.EncodePath(PortableNames.Decode(stored, out _));
+        if (!stored.StartsWith(portable) && Exists(directory, portable)) return true;
         if (_names.Count == 0 || !stored.EndsWith(PortableNames.LinkEnd)) return false;
         var name = stored[..^PortableNames.LinkEnd.Length];
         return _names.Contains(Encoding.UTF8.GetString(name)) && HasVariant(directory, name, name);

@@ -183,8 +183,21 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     private ReadOnlySpan<byte> Stored(int directory, ReadOnlySpan<byte> path)
     {
         if (!traits.MapsNames || directory == At.WorkingDirectory || path.IsEmpty) return path;
-        var stored = PortableNames.EncodePath(path);
-        return variants is null ? stored : variants.Resolve(directory, stored);
+        return variants is null ? PortableNames.EncodePath(path) : variants.Resolve(directory, Encode(directory, path, variants));
+    }
+
+    // NTFS takes every name from Linux. What another program or a killed probe has left there is listed, so it must be found.
+    private ReadOnlySpan<byte> Encode(int directory, ReadOnlySpan<byte> path, CaseVariants cases)
+    {
+        var encoded = PortableNames.EncodePath(path);
+        if (encoded.SequenceEqual(path)) return path;
+        var end = path.LastIndexOf((byte)'/');
+        byte[] above = end < 0 ? [] : [.. Encode(directory, path[..end], cases), (byte)'/'];
+        var name = path[(end + 1)..];
+        byte[] portable = [.. above, .. PortableNames.EncodePath(name)], plain = [.. above, .. name];
+        if (plain.SequenceEqual(portable) || !PortableNames.Decode(name, out _).SequenceEqual(name)) return portable;
+        var stored = cases.Resolve(directory, portable);
+        return !Exists(directory, stored) && !HasLink(directory, stored) && cases.IsStored(directory, cases.Resolve(directory, plain)) ? plain : portable;
     }
 
     private int RemoveSuperseded(int directory, ReadOnlySpan<byte> path) =>
