@@ -13,9 +13,8 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     private static readonly TreePath Head = TreePath.From("HEAD");
     private static readonly TreePath Refs = TreePath.From("refs");
     private static readonly TreePath PackedRefs = TreePath.From("packed-refs");
+    private readonly DeletedNames _deleted = new(open.Reader, state, pair);
     private TreePath _top;
-    private List<SourceMove> _later = [];
-    private bool _isAllGone;
 
     /// <summary>Whether a tree that cannot be read counts as empty.</summary>
     public bool SkipsDamage { get; init; }
@@ -57,9 +56,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         {
             try
             {
-                (_later, _isAllGone) = (await layout.FindMovesAfterAsync(file, cancellation), next is null);
                 var successor = next is null ? null : await layout.ConvertAsync(next, cancellation);
                 var old = await layout.ConvertAsync(file, cancellation);
+                _deleted.Begin(file.Time, old, successor, await layout.FindMovesAfterAsync(file, cancellation));
                 root.Draft = await AddAsync(TreePath.Root, root, old, successor, default, cancellation) ?? root.Draft;
                 taken.Add(file);
             }
@@ -127,9 +126,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         }
         foreach (var (name, node) in earlier)
         {
-            // A deleted file and a deleted directory can have had the same name.
+            // A deleted file, directory and link can have had the same name.
             var key = name;
-            while (nodes.TryGetValue(key, out var other) && other.IsDirectory != node.IsDirectory)
+            while (nodes.TryGetValue(key, out var other) && DeletedNames.DifferInKind(other, node))
                 key = TreePath.Trusted([.. key.Bytes, (byte)'~']);
             var (child, known) = (path.Child(name.Bytes), nodes.GetValueOrDefault(key));
             var successor = later.GetValueOrDefault(name);
@@ -140,7 +139,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 var inside = new Above(closed, above.Packed ?? (name == Refs ? packed : null));
                 var entries = await AddAsync(child, known, node, successor, inside, cancellation);
                 // A deleted tree may need its empty directories, as that of git does.
-                if (entries is null && (known ?? next) is null && await IsGoneAsync(child, true, cancellation))
+                if (entries is null && (known ?? next) is null && await IsGoneAsync(child, node))
                     entries = [];
                 if (entries is null)
                     continue;
@@ -153,7 +152,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 || !(
                     successor is { IsDirectory: false }
                         ? IsLinkInPlaceOf(successor, node)
-                        : await IsGoneAsync(child, false, cancellation)
+                        : await IsGoneAsync(child, node)
                 )
             )
                 continue;
@@ -162,6 +161,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             (nodes[key], isChanged) = (node, true);
         }
         return isChanged ? [.. nodes.Values] : null;
+
+        Task<bool> IsGoneAsync(TreePath inSnapshot, Node node) =>
+            _deleted.IsDeletedAsync(inSnapshot.Rebase(_top, TreePath.Root), node, cancellation);
 
         async Task<Dictionary<TreePath, Node>> ReadAsync(Node? directory)
         {
@@ -183,44 +185,6 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     // A snapshot that the rules keep longer has an earlier version.
     private static bool IsNewer(Node? known, Node node) =>
         known is not null && (known.Ctime, known.Mtime).CompareTo((node.Ctime, node.Mtime)) > 0;
-
-    // A file that was renamed has no row, and one that is back has a current one.
-    // A deleted one loses its row when its name, or that of a directory above it, is needed for another kind of entry.
-    private async Task<bool> IsGoneAsync(TreePath inSnapshot, bool isDirectory, CancellationToken cancellation)
-    {
-        var path = inSnapshot.Rebase(_top, TreePath.Root);
-        if (_isAllGone || await HasGoneRowAsync(path, isDirectory, cancellation))
-            return true;
-        var former = SourceMove.Retrace(path, _later);
-        if (former == path || former.IsRoot)
-            return false;
-        // Its row stayed behind, where another source may have replaced it.
-        return await HasGoneRowAsync(former, isDirectory, cancellation)
-            || (
-                await IsPresentAsync(TreePath.Trusted(former.Top.ToArray()), cancellation)
-                && !await IsPresentAsync(path, cancellation)
-            );
-    }
-
-    private ValueTask<bool> IsPresentAsync(TreePath path, CancellationToken cancellation) =>
-        state
-            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .AnyAsync(row => row.Path == path && row.GoneAt == 0, cancellation);
-
-    private ValueTask<bool> HasGoneRowAsync(TreePath path, bool isDirectory, CancellationToken cancellation) =>
-        state
-            .Baselines.ReadAsync(
-                pair,
-                Scope.Of([.. path.AndAbove().Select(name => new ScopeItem(name, false))]),
-                cancellation
-            )
-            .AnyAsync(
-                row =>
-                    row.Path == path
-                        ? row.GoneAt > 0 || row.IsDirectory != isDirectory
-                        : !row.IsDirectory && path.IsBelow(row.Path),
-                cancellation
-            );
 
     /// <param name="BeforeOpening">The kept directory, if the one that replaces it lets in more users.</param>
     /// <param name="Packed">Among the references of git: a file into which it has packed them since the snapshot.</param>

@@ -68,7 +68,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>Listed files whose content has expired, with the version that is returned instead; null for none.</summary>
     public IReadOnlyDictionary<TreePath, Entry?> Inexact => _inexact;
 
-    /// <summary>Deleted directories that were not listed, because a FIFO or device has their name.</summary>
+    /// <summary>Deleted entries that are not listed and in no trash, because another kind of entry has their name.</summary>
     public ConcurrentBag<TreePath> Displaced { get; } = [];
 
     /// <summary>The number of entries that <see cref="RestoreRequest.Limit"/> has kept out of the last listing.</summary>
@@ -99,7 +99,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
         var past = new SnapshotStore(store, state, tree, request, returnsChanged);
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
         if (request.WithDeleted)
-            past._added = await past._substitutes.DeletedAsync(scope, cancellation);
+        {
+            var displaced = await DisplacedFiles.ListAsync(state, tree, scope, cancellation);
+            past._added = await past._substitutes.DeletedAsync(scope, displaced, cancellation);
+            foreach (var path in displaced.Where(path => !past._added.ContainsKey(path)).Reverse())
+                past.Displaced.Add(path);
+        }
         else if (request.At is { } at && !await tree.ReadAsync(scope, cancellation).AnyAsync(cancellation))
             past._added = await past._substitutes.RenamedAsync(request.Path, at, cancellation);
         if (request.At is null && (request.IsOfBackup || request.Origin != request.Store))

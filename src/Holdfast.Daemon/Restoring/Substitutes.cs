@@ -73,10 +73,17 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
         return found;
     }
 
-    /// <summary>The last states of files that only the trash has, and of their directories, where their names are free.</summary>
-    public async ValueTask<Dictionary<TreePath, SavedEntry>> DeletedAsync(Scope scope, CancellationToken cancellation)
+    /// <summary>The last states of deleted files that the tree lacks, and of their directories, where their names are free.</summary>
+    /// <param name="scope">Where they are looked for in the trash.</param>
+    /// <param name="displaced">Further ones, which only snapshots have.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async ValueTask<Dictionary<TreePath, SavedEntry>> DeletedAsync(
+        Scope scope,
+        IEnumerable<TreePath> displaced,
+        CancellationToken cancellation
+    )
     {
-        var deleted = new HashSet<TreePath>();
+        var deleted = displaced.ToHashSet();
         await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation))
             _ = version is { WasDeleted: true, Was.IsDirectory: false }
                 ? deleted.Add(version.Path)

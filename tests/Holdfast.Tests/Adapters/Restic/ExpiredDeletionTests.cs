@@ -105,6 +105,110 @@ public sealed class ExpiredDeletionTests : IDisposable
         Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(Stage.Place("data/hr")));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_change_of_kinds_loses_a_deleted_file(bool losesState)
+    {
+        // Each name goes through another sequence of absent, file, link and directory.
+        const string Kinds = "afld";
+        string[] names = [.. from a in Kinds from b in Kinds from c in Kinds from d in Kinds select $"{a}{b}{c}{d}"];
+        _repository.Configure("keep: { last: 4 }, max-overwrite: none, max-delete: none");
+        for (var step = 0; step < 4; step++)
+        {
+            foreach (var name in names)
+                Become(name, step);
+            Stage.Write("data/index", $"{step}");
+            await Stage.DayAsync();
+        }
+
+        await ExpireAsync(losesState);
+
+        await _repository.ResticAsync("restore", "latest", "--tag", "deleted", "--target", "./gone");
+        await _repository.ResticAsync("restore", "latest", "--path", Stage.Place("data"), "--target", "./last");
+        var kept = ((string[])["gone", "last"])
+            .SelectMany(top => Directory.EnumerateFiles(Stage.Place(top), "*", SearchOption.AllDirectories))
+            .Where(file => new FileInfo(file).LinkTarget is null)
+            .Select(File.ReadAllText);
+        var wanted =
+            from name in names
+            from step in Enumerable.Range(0, 4)
+            where name[step] == 'd' || step == name.LastIndexOf('f')
+            select $"{name} {step}";
+        Assert.Empty(wanted.Except(kept));
+
+        void Become(string name, int step)
+        {
+            var place = Stage.Place($"data/{name}");
+            if (Directory.Exists(place))
+                Directory.Delete(place, recursive: true);
+            else if (step > 0)
+                File.Delete(place);
+            if (name[step] == 'l')
+                File.CreateSymbolicLink(place, "nowhere");
+            else if (name[step] != 'a')
+                Stage.Write(name[step] == 'f' ? $"data/{name}" : $"data/{name}/{step}", $"{name} {step}");
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_renamed_file_is_not_kept_as_deleted(bool losesState)
+    {
+        _repository.Configure("keep: { last: 4 }");
+        Stage.Write("data/old/doc", "content");
+        Stage.Write("data/old/gone", "deleted");
+        await Stage.DayAsync();
+        File.Delete(Stage.Place("data/old/gone"));
+        Directory.Move(Stage.Place("data/old"), Stage.Place("data/new"));
+        await Stage.DayAsync();
+        await ExpireAsync(losesState);
+
+        var kept = await _repository.ResticAsync("ls", "latest", "--tag", "deleted");
+
+        Assert.Contains("old/gone", kept, StringComparison.Ordinal);
+        Assert.DoesNotContain("old/doc", kept, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(false, 3)]
+    [InlineData(true, 0)]
+    [InlineData(true, 3)]
+    public async Task Everything_has_or_names_the_files_of_a_directory_that_a_link_replaced(bool isBack, int days)
+    {
+        Stage.Write("data/photos/wedding", "picture");
+        await Stage.DayAsync();
+        Directory.Delete(Stage.Place("data/photos"), recursive: true);
+        File.CreateSymbolicLink(Stage.Place("data/photos"), "elsewhere");
+        await Stage.DayAsync();
+        if (isBack)
+        {
+            File.Delete(Stage.Place("data/photos"));
+            Stage.Write("data/photos/new", "other");
+            await Stage.DayAsync();
+        }
+        await PassAsync(days);
+
+        var told = await _repository.RunAsync([.. Restore, "--everything"]);
+        told += await _repository.RunAsync("restore", "data:.", "--everything", "--to", "./again");
+
+        Assert.Equal(isBack ? 0 : 2, told.Split("used again: photos/wedding").Length - 1);
+        Assert.All(["back", "again"], top => Assert.Equal(isBack, File.Exists(Stage.Place($"{top}/photos/wedding"))));
+    }
+
+    private async Task ExpireAsync(bool losesState)
+    {
+        if (losesState)
+            _repository.LoseState();
+        for (var day = 0; day < 6; day++)
+        {
+            Stage.Write("data/index", $"day {day}");
+            await Stage.DayAsync();
+        }
+    }
+
     private async Task PassAsync(int days)
     {
         _repository.Configure("keep: { last: 1 }");
