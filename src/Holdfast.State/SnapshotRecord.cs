@@ -153,20 +153,21 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             cancellation
         );
 
-    public ValueTask SaveResticIdsAsync(
+    public ValueTask SaveLabelsAsync(
         SyncPair pair,
-        IReadOnlyDictionary<long, string> ids,
+        IReadOnlyList<Snapshot> snapshots,
         CancellationToken cancellation
     ) =>
         writer.ChangeAsync(
             connection =>
             {
-                foreach (var (number, id) in ids)
+                foreach (var snapshot in snapshots)
                     connection
-                        .Prepare("UPDATE snapshots SET restic_id = ?3 WHERE leg = ?1 AND number = ?2")
+                        .Prepare("UPDATE snapshots SET restic_id = ?3, tags = ?4 WHERE leg = ?1 AND number = ?2")
                         .Bind(1, pair.Id)
-                        .Bind(2, number)
-                        .Bind(3, id)
+                        .Bind(2, snapshot.Number)
+                        .Bind(3, snapshot.ResticId)
+                        .Bind(4, snapshot.Tags)
                         .Run();
             },
             cancellation

@@ -22,7 +22,7 @@ internal static class SnapshotRows
         + "files, bytes, added, changed, removed, gap_first, gap_time_ns";
 
     /// <summary>The snapshots of the leg ?1.</summary>
-    public const string Select = $"SELECT {Columns}, restic_id FROM snapshots WHERE leg = ?1 ";
+    public const string Select = $"SELECT {Columns}, restic_id, tags FROM snapshots WHERE leg = ?1 ";
 
     public static Snapshot? Last(Connection connection, long leg) =>
         One(connection.Prepare(Select + "ORDER BY number DESC LIMIT 1").Bind(1, leg));
@@ -176,6 +176,7 @@ internal static class SnapshotRows
             Changed = row.Int64(11),
             Removed = row.Int64(12),
             ResticId = row.IsNull(15) ? null : row.Text(15),
+            Tags = row.IsNull(16) ? "" : row.Text(16),
             Gap = row.IsNull(13) ? null : new SnapshotGap(row.Int64(13), FileTimes.ToTime(row.Int64(14))),
         };
 }

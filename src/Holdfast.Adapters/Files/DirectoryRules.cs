@@ -27,11 +27,11 @@ internal sealed partial class DirectoryRules(TreeRoot root, string store, Action
         if (number < 0)
             return [];
         using var opened = new Descriptor(root.Calls, number);
-        if (
-            root.Calls.StatX(number, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0
-            || stat.Type != FileType.Regular
-        )
+        if (root.Calls.StatX(number, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0)
             return [];
+        // A directory can be a marker, and has no text.
+        if (stat.Type != FileType.Regular)
+            return stat.Type == FileType.Directory ? file.Read([], $"{store}:{path}", _ => { }) : [];
         var (content, length) = (new byte[RuleTree.MaxSize + 1], 0);
         int read;
         while (length < content.Length && (read = root.Calls.Read(number, content.AsSpan(length))) != 0)

@@ -69,7 +69,7 @@ internal sealed class SeriesImport(
         var isAppended = series.Snapshots.Take(known.Count).All(file => known.Contains(file.Id));
         var mayContinue = isAppended && !hasUnwritten && _last is not { Recorded.IsDoubtful: true };
         _beginsAnew = written is null || hasLostLast || (_new.Count > 0 && !mayContinue);
-        return _beginsAnew || _new.Count + _gone.Count + _tagged.Count > 0;
+        return _beginsAnew || _new.Count + _gone.Count + _tagged.Count > 0 || series.Relabel(recorded) is [_, ..];
     }
 
     /// <summary>Records what <see cref="CompareAsync"/> has found.</summary>
@@ -88,6 +88,7 @@ internal sealed class SeriesImport(
                 await state.Snapshots.PinAsync(pair, tagged, true, cancellation);
             try
             {
+                await series.SaveLabelsAsync(state, pair, cancellation);
                 await ImportAsync(cancellation);
                 return _findings;
             }
@@ -146,7 +147,7 @@ internal sealed class SeriesImport(
         foreach (var file in _new)
             before = await ImportAsync(rows, file, before, cancellation);
         await state.Snapshots.ForgetAsync(pair, [], cancellation);
-        await series.SaveIdsAsync(state, pair, cancellation);
+        await series.SaveLabelsAsync(state, pair, cancellation);
         await EndAsync(before!.Number, cancellation);
         await TakeQuestionsAsync(cancellation);
     }

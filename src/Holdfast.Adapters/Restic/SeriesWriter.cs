@@ -82,7 +82,7 @@ internal sealed class SeriesWriter(
                     cancellation
                 );
         }
-        await Series.SaveIdsAsync(state, pair, cancellation);
+        await Series.SaveLabelsAsync(state, pair, cancellation);
     }
 
     /// <summary>See <see cref="IRepository.CheckpointAsync"/>.</summary>
@@ -115,7 +115,7 @@ internal sealed class SeriesWriter(
         if (Series.Snapshots is not [.., { Own: { } own } last] || own.Questions.AsSpan().SequenceEqual(record))
             return;
         await open.Snapshots.ReplaceAsync(last with { Own = own with { Questions = record } }, cancellation);
-        await Series.SaveIdsAsync(state, pair, cancellation);
+        await Series.SaveLabelsAsync(state, pair, cancellation);
     }
 
     /// <summary>See <see cref="IRepository.ForgetAsync"/>.</summary>
@@ -175,7 +175,7 @@ internal sealed class SeriesWriter(
         foreach (var file in changed)
             await open.Snapshots.ReplaceAsync(file, cancellation);
         await open.Snapshots.DeleteAsync(series.Replaced, cancellation);
-        await Series.SaveIdsAsync(state, pair, cancellation);
+        await Series.SaveLabelsAsync(state, pair, cancellation);
     }
 
     private static bool Overlaps(SnapshotFile snapshot, IEnumerable<string> places) =>

@@ -81,17 +81,32 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
     /// <summary>The id of the run that made a snapshot. For other programs it ends with the id that restic shows.</summary>
     public static string RunOf(SnapshotFile file) => file.Own?.Header.Run ?? SnapshotFile.RunOf(file.Time, file.Id);
 
-    /// <summary>Records the ids of the files of a job's snapshots, where they have changed.</summary>
-    public async Task SaveIdsAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
+    /// <summary>Records the tags of the snapshots, and the ids of the files of a job's, where they have changed.</summary>
+    public async Task SaveLabelsAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
     {
-        var (find, ids) = (Finder(), new Dictionary<long, string>());
-        foreach (var snapshot in await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation))
-        {
-            if (find(snapshot) is { Own: not null, Id.Abbreviated: var id } && id != snapshot.ResticId)
-                ids[snapshot.Number] = id;
-        }
-        if (ids.Count > 0)
-            await state.Snapshots.SaveResticIdsAsync(pair, ids, cancellation);
+        var recorded = await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation);
+        if (Relabel(recorded) is [_, ..] changed)
+            await state.Snapshots.SaveLabelsAsync(pair, changed, cancellation);
+    }
+
+    /// <summary>Those of some recorded snapshots whose tags or ids have changed, with the new ones.</summary>
+    public List<Snapshot> Relabel(IEnumerable<Snapshot> recorded)
+    {
+        var find = Finder();
+        return
+        [
+            .. from snapshot in recorded
+            let file = find(snapshot)
+            where file is not null
+            let id = file.Own is null ? snapshot.ResticId : file.Id.Abbreviated
+            let tags = string.Join(',', file.GivenTags)
+            where (id, tags) != (snapshot.ResticId, snapshot.Tags)
+            select snapshot with
+            {
+                ResticId = id,
+                Tags = tags,
+            },
+        ];
     }
 
     /// <summary>Returns a function that finds the file of a recorded snapshot, or null.</summary>

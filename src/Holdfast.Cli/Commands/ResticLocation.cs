@@ -3,13 +3,15 @@ using Holdfast.Contracts;
 
 namespace Holdfast.Cli.Commands;
 
-/// <summary>Reads the location of a server as restic writes it.</summary>
+/// <summary>Reads the location of a repository as restic writes it.</summary>
 internal static class ResticLocation
 {
     /// <summary>The URL for such a location. Any other is returned as it is.</summary>
     /// <exception cref="CommandException">It is one of restic, but has no URL.</exception>
     public static string AsUrl(string location)
     {
+        if (location.Split(':', 2) is ["local", ['/' or '.', ..] directory])
+            return directory;
         if (
             location.Split(':', 2) is not [("s3" or "sftp" or "rclone" or "rest") and var kind, var rest]
             || rest.StartsWith("//", StringComparison.Ordinal)

@@ -40,6 +40,7 @@ internal sealed class SnapshotView(Screen screen) : IView
             changes.Where(one => one.Count > 0).Select(one => $"{HumanFormat.Count(one.Count)} {one.Word}")
         );
         var state = snapshot.Pinned ? $"{snapshot.State}, pinned" : snapshot.State;
+        var run = snapshot.ResticId is { } id ? $"{snapshot.Run} (restic {id})" : snapshot.Run;
         _grid.Add(
             snapshot.Number.ToString(CultureInfo.InvariantCulture),
             snapshot.Time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
@@ -53,7 +54,7 @@ internal sealed class SnapshotView(Screen screen) : IView
             HumanFormat.Bytes(snapshot.Bytes),
             text.Length > 0 ? text : "-",
             snapshot.State is "exact" or "watched" or "unknown" ? state : new Cell(state, Tone.Warning),
-            new Cell(snapshot.ResticId is { } id ? $"{snapshot.Run} (restic {id})" : snapshot.Run, Tone.Faint)
+            new Cell(snapshot.Tags is { } tags ? $"{run}  tags: {string.Join(", ", tags)}" : run, Tone.Faint)
         );
     }
 

@@ -15,6 +15,9 @@ public sealed record SnapshotRow
     /// <summary>The id that restic shows, if a job has written it to a repository; otherwise null.</summary>
     public string? ResticId { get; init; }
 
+    /// <summary>The tags that it was given with restic; null for none.</summary>
+    public IReadOnlyList<string>? Tags { get; init; }
+
     /// <summary>When that run began.</summary>
     public required DateTimeOffset Time { get; init; }
 

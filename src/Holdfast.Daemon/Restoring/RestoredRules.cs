@@ -52,10 +52,12 @@ internal static class RestoredRules
             await foreach (var entry in entries)
             {
                 if (
-                    entry is { IsFile: true, Size: <= RuleTree.MaxSize }
+                    entry is { IsFile: true, Size: <= RuleTree.MaxSize } or { IsDirectory: true, Path.IsRoot: false }
                     && names.Exists(name => entry.Path.Name.SequenceEqual(name.Bytes))
                 )
-                    contents[top.Child(entry.Path.Bytes)] = await TryReadAsync(entry, open, cancellation);
+                    contents[top.Child(entry.Path.Bytes)] = entry.IsDirectory
+                        ? []
+                        : await TryReadAsync(entry, open, cancellation);
             }
             // A file that cannot be read may have excluded anything.
             return new RuleTree(

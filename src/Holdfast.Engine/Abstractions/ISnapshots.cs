@@ -107,8 +107,8 @@ public interface ISnapshots
     /// <summary>Records whether a snapshot is kept whatever the rules say.</summary>
     ValueTask PinAsync(SyncPair pair, long snapshot, bool isPinned, CancellationToken cancellation);
 
-    /// <summary>Records <see cref="Snapshot.ResticId"/> for the snapshots with some numbers.</summary>
-    ValueTask SaveResticIdsAsync(SyncPair pair, IReadOnlyDictionary<long, string> ids, CancellationToken cancellation);
+    /// <summary>Records <see cref="Snapshot.ResticId"/> and <see cref="Snapshot.Tags"/> of some snapshots.</summary>
+    ValueTask SaveLabelsAsync(SyncPair pair, IReadOnlyList<Snapshot> snapshots, CancellationToken cancellation);
 
     /// <summary>The time until which snapshots may have lost a pin with a damaged catalog; null if none has.</summary>
     ValueTask<DateTimeOffset?> FindUnknownPinsAsync(SyncPair pair, CancellationToken cancellation);

@@ -123,7 +123,12 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
         if (Syntax is RuleSyntax.Cache or RuleSyntax.Marker)
         {
             return content.StartsWith(Encoding.UTF8.GetBytes(Header))
-                ? [FilterRule.Parse($"+ /{FileName}", origin), FilterRule.Parse("- *", origin)]
+                ?
+                [
+                    FilterRule.Parse($"+ /{FileName}", origin),
+                    FilterRule.Parse($"+ /{FileName}/**", origin),
+                    FilterRule.Parse("- *", origin),
+                ]
                 : [];
         }
         var rules = new List<FilterRule>();

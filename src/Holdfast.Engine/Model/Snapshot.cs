@@ -15,6 +15,9 @@ public sealed record Snapshot
     /// <summary>The id that restic shows, if a job has written it to a repository. A pin or a purge changes it.</summary>
     public string? ResticId { get; init; }
 
+    /// <summary>The tags that people have given it in a repository, with commas between them as restic takes them.</summary>
+    public string Tags { get; init; } = "";
+
     /// <summary>When that run began.</summary>
     public required DateTimeOffset Time { get; init; }
 

@@ -473,6 +473,7 @@ END;
 -- set_back: 1 if the clock showed a much later time in the snapshot before.
 -- segment: the catalog segment that first had the row as it is; the largest integer while none has.
 -- restic_id: in a repository, the id that restic shows for the snapshot of a job.
+-- tags: those that people have given it there, with commas between them.
 CREATE TABLE snapshots (
   leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
   number INTEGER NOT NULL,
@@ -492,7 +493,7 @@ CREATE TABLE snapshots (
   gap_time_ns INTEGER,
   ended INTEGER NOT NULL,
   set_back INTEGER NOT NULL,
-  segment INTEGER NOT NULL, restic_id TEXT,
+  segment INTEGER NOT NULL, restic_id TEXT, tags TEXT,
   PRIMARY KEY (leg, number)
 ) STRICT, WITHOUT ROWID;
 

@@ -14,6 +14,7 @@ public sealed class ResticLocationTests
     [InlineData("rclone:Drive:backups/lab", "rclone://Drive/backups/lab")]
     [InlineData("s3://bucket/prefix", "s3://bucket/prefix")]
     [InlineData("rest:https://ada@nas:8000/ada", "rest:https://ada@nas:8000/ada")]
+    [InlineData("local:/srv/restic", "/srv/restic")]
     [InlineData("./s3:disk", "./s3:disk")]
     public void A_location_of_restic_becomes_a_URL(string location, string url) =>
         Assert.Equal(url, ResticLocation.AsUrl(location));

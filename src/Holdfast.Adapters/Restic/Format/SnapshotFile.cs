@@ -106,6 +106,12 @@ internal sealed record SnapshotFile
 
     public IReadOnlyList<string> Tags { get; init; } = [];
 
+    /// <summary>Its tags without those that Holdfast gives.</summary>
+    public IEnumerable<string> GivenTags =>
+        HasDeletedFiles ? []
+        : Own is null ? Tags
+        : Tags.Except([OwnTag, PinnedTag, IncompleteTag]);
+
     public IReadOnlyList<string> Excludes { get; init; } = [];
 
     /// <summary>Null for snapshots of other programs.</summary>

@@ -121,6 +121,7 @@ internal static class SnapshotsHandler
             Number = snapshot.Number,
             Run = snapshot.Run,
             ResticId = snapshot.ResticId,
+            Tags = snapshot.Tags.Length > 0 ? snapshot.Tags.Split(',') : null,
             Time = snapshot.Time,
             Job = copy.Pair.Job,
             Store = copy.Destination,

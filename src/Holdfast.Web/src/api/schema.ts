@@ -3016,6 +3016,7 @@ export interface components {
             number: number;
             run: string;
             restic_id?: null | string;
+            tags?: null | string[];
             /** Format: date-time */
             time: string;
             job: string;

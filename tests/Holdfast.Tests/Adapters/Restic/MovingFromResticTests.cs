@@ -240,6 +240,51 @@ public sealed class MovingFromResticTests : IDisposable
         Assert.InRange(summary.GetProperty("data_added_packed").GetInt64(), 50_000, 50_100);
     }
 
+    [Fact]
+    public async Task Snapshots_are_listed_with_the_tags_that_people_gave_them()
+    {
+        Stage.Write("data/file", "content");
+        _repository.Create();
+        await _repository.ResticAsync(
+            "backup",
+            "--tag",
+            "shop,before\e[2J",
+            "--time",
+            "2025-01-01 00:00:00",
+            Stage.Place("data")
+        );
+        await Stage.DayAsync();
+        await _repository.ResticAsync("tag", "--add", "release", "--tag", "holdfast");
+
+        var rows = BackupFixture.Rows(await _repository.RunAsync("snapshots", "--json"));
+        var shown = await _repository.RunAsync("snapshots");
+
+        Assert.Equal(["release", "shop"], rows.Select(row => row.GetProperty("tags")[0].GetString()));
+        Assert.Equal([1, 2], rows.Select(row => row.GetProperty("tags").GetArrayLength()));
+        Assert.Contains("tags: shop, before", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain('\e', shown);
+    }
+
+    [Fact]
+    public async Task A_directory_is_a_marker_as_it_is_for_restic()
+    {
+        Change("path: data", "path: data, exclude-if-present: [.git]");
+        string[] files = ["notes", "code/main.c", "code/.git/HEAD", "code/.git/refs/main", "code/inner/more.c"];
+        foreach (var file in files)
+            Stage.Write($"data/{file}", "content");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--exclude-if-present", ".git", Stage.Place("data"));
+        await _repository.RunAsync("run");
+
+        await _repository.RunAsync("restore", "data:.", "--exact");
+
+        await _repository.ResticAsync("restore", "latest", "--tag", "", "--target", "./theirs");
+        await _repository.RunAsync("restore", "data:.", "--to", "./ours");
+        Assert.Equal(Stage.Tree($"theirs{Stage.Place("data")}"), Stage.Tree("ours"));
+        Assert.Equal(3, Stage.Tree("ours").Length);
+        Assert.All(files, file => Assert.Equal("content", Stage.Read($"data/{file}")));
+    }
+
     private async Task<string> AskAboutCacheAsync()
     {
         Stage.Write("data/file", "content");
