@@ -28,7 +28,7 @@ internal sealed class ForgetView(Screen screen) : IView
         {
             var largest = share.Holders.MaxBy(copy => copy.Files)!;
             screen.Line(Printable.Text(share.Only
-                ? $"{share.Share}: {HumanFormat.Count(largest.Files)} files and directories ({HumanFormat.Bytes(largest.Bytes)}) exist only in these copies, as far as the cluster knows"
+                ? $"{share.Share}: {HumanFormat.Count(largest.Files)} files and directories ({HumanFormat.Bytes(largest.Bytes)}) exist only in these copies, unless you have restored or fetched them"
                 : $"{share.Share}: {row.Node} no longer shares it, and keeps the files that it still has"));
             if (share.Examples.Count > 0) screen.Line(Printable.Text($"  such as {string.Join(", ", share.Examples)}"));
         }

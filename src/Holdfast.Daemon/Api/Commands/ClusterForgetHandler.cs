@@ -71,7 +71,7 @@ internal static class ClusterForgetHandler
         // A share that is divided into other parts than before leaves copies of the earlier ones.
         if (shared.Length == named.Length || share is null && shared.Length > 0)
             throw new UsageException($"{node} still shares {string.Join(", ", shared)}; remove 'share:' from the store in its configuration, or run: holdfast cluster revoke {node}. "
-                + $"If it is gone, try again {HumanFormat.Time(Patience.Present)} after its last report");
+                + $"If it is gone, try again with --force {HumanFormat.Time(Patience.Present)} after its last report");
         var chosen = named.Where(one => !one.Tree.IsThere && !one.Tree.IsForgotten).OrderBy(one => one.Tree.Id.Share, StringComparer.Ordinal).ToArray();
         if (chosen.Select(one => CopyRules.RefuseForget(one.Tree, call.Has("force"))).FirstOrDefault(refusal => refusal is not null) is { } refusal)
             throw new UsageException($"{node}: {refusal}; add --force if the machine is gone for good");
