@@ -136,6 +136,16 @@ internal sealed class RepositoryHistory(
         return ReaderOf(state).ListOtherHosts();
     }
 
+    public async ValueTask<(string Host, DateTimeOffset Since)?> FindSuccessorAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    )
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        return await ReaderOf(state).FindSuccessorAsync(pair, cancellation);
+    }
+
     public async ValueTask<IReadOnlyList<TreePath>> ListUnreadableAsync(
         DateTimeOffset since,
         CancellationToken cancellation

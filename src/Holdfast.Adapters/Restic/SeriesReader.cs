@@ -81,6 +81,24 @@ internal sealed class SeriesReader(
     public List<string> ListOtherHosts() =>
         [.. _all.Except(ListWanted(isRun: false)).Select(series => series.Last.Host).Distinct(StringComparer.Ordinal)];
 
+    /// <summary>See <see cref="IRepository.FindSuccessorAsync"/>.</summary>
+    public async Task<(string Host, DateTimeOffset Since)?> FindSuccessorAsync(
+        SyncPair pair,
+        CancellationToken cancellation
+    )
+    {
+        var name = (await state.Catalogs.FindAsync(pair, cancellation))?.Name;
+        return
+            _all.Find(one => one.Id == name) is { Last: var last }
+            && _all.Except(ListWanted(isRun: false))
+                .FirstOrDefault(other =>
+                    other.Snapshots[0].Time > last.Time && other.Last.Paths.Intersect(last.Paths).Any()
+                )
+                is { } later
+            ? (later.Last.Host, later.Snapshots[0].Time)
+            : null;
+    }
+
     /// <summary>See <see cref="IRepository.FindPredecessorAsync"/>.</summary>
     public async Task<(Predecessor Found, IReadOnlyList<EarlierTree> Trees)?> FindPredecessorAsync(
         string job,
@@ -131,8 +149,14 @@ internal sealed class SeriesReader(
             most = Math.Max(most, counted.Sum(one => one.Files));
         }
         var host = within.Exists(IsOfThisHost) || each.Count > 0 ? null : within.FirstOrDefault()?.Last.Host;
-        var samples = await _all.Where(one => one.Last is { Own: null, HasDeletedFiles: false } && trees.Count == 0)
-            .Where(one => !IsOfThisHost(one))
+        var ownUntil = _all.Where(one =>
+                known.TryGetValue(one.Id, out var pair) && trees.Exists(tree => tree.Pair == pair)
+            )
+            .Select(one => one.Last.Time)
+            .DefaultIfEmpty()
+            .Max();
+        var samples = await _all.Where(one => one.Last is { Own: null, HasDeletedFiles: false })
+            .Where(one => !IsOfThisHost(one) && one.Last.Time > ownUntil)
             .SelectMany(one => sources, (one, source) => (one.Last, source))
             .ToAsyncEnumerable()
             .SelectMany(SampleAsync)

@@ -87,7 +87,18 @@ internal sealed class OwnerMap
             tree.Parts.All(part => part.Copy.IsOfOtherProgram)
             && !here.Any(one => one.Key.Name.Length > 0 && one.Value is { IsKnown: true } or { Other: not null })
         )
-            here = here.Where(one => one.Key.Name.Length > 0).ToDictionary();
+            here = here.Where(one => one.Key.Name.Length > 0 || (request.IsOfBackup && one.Value.Other is not null))
+                .ToDictionary(
+                    one => one.Key,
+                    one =>
+                        one.Key.Name.Length > 0
+                            ? one.Value
+                            : one.Value with
+                            {
+                                Number = one.Key.Account.Id,
+                                IsKnown = true,
+                            }
+                );
         if (here.Count == 0)
             return null;
         var map = new OwnerMap(recorded, here);
@@ -152,7 +163,7 @@ internal sealed class OwnerMap
     private IEnumerable<Finding> Renumbered(TreePath path)
     {
         var names = _here
-            .Where(one => one.Value.IsKnown)
+            .Where(one => one.Value.IsKnown && one.Key.Name.Length > 0)
             .Select(one => one.Key.Name)
             .Distinct()
             .Order(StringComparer.Ordinal)
@@ -168,6 +179,7 @@ internal sealed class OwnerMap
         // Such as the account that the installer has made. No restore corrects the owners of its files.
         var displaced = _here
             .Where(one => one is { Key.Account: { IsGroup: false, Id: >= FirstLogin }, Value.Other: not null })
+            .Where(one => one.Key.Name.Length > 0 || !one.Value.IsKnown)
             .Select(one => $"{one.Value.Other} (now {(one.Key.Name.Length > 0 ? one.Key.Name : one.Key.Account.Id)})")
             .Distinct()
             .Order(StringComparer.Ordinal)
@@ -217,6 +229,18 @@ internal sealed class OwnerMap
         var (kind, id) = (account.IsGroup ? "group" : "user", (uint)account.Id);
         var who = $"{kind} {named.Name}";
         var (number, isKnown, other) = _here[named];
+        if (isKnown && named.Name.Length == 0)
+        {
+            var message =
+                $"restic records no names in access control lists, so {kind} {id} is kept, which is {other} here";
+            return new Finding(
+                Code,
+                Severity.Info,
+                path,
+                message,
+                $"if that was another {kind}, correct those entries"
+            );
+        }
         if (isKnown)
         {
             var message = $"{who} had the number {id}, and is restored as {(uint)number}";

@@ -346,6 +346,31 @@ internal static class SnapshotFindings
             )
             : null;
 
+    /// <summary>Says that restic went on under another host name before the wanted time, unless a snapshot was named.</summary>
+    public static async Task<IEnumerable<Finding>> OfSuccessorAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStore store,
+        IStateDb state,
+        CancellationToken cancellation
+    ) =>
+        request is { IsOfBackup: false } and not { Snapshot: not null, WantsLatest: false }
+        && tree.Parts is [{ Copy: { IsOfOtherProgram: true, Pair: var pair } }, ..]
+        && store.GetCapability<IRepository>() is { } repository
+        && await repository.FindSuccessorAsync(state, pair, cancellation) is var (host, since)
+        && (request.WantsLatest || !(request.At < since))
+            ?
+            [
+                new Finding(
+                    Doubtful,
+                    Severity.Warning,
+                    request.Path,
+                    $"these snapshots of restic end before the host {host} began to save the same paths, on {since:yyyy-MM-dd}",
+                    $"if that is this machine, add 'snapshot-host: {host}' to the store, and repeat the restore with --force"
+                ),
+            ]
+            : [];
+
     /// <summary>Says that a damaged snapshot of a repository may be the wanted one, unless another was named.</summary>
     public static async Task<IEnumerable<Finding>> OfUnreadableAsync(
         SavedTree tree,
@@ -550,7 +575,7 @@ internal static class SnapshotFindings
                 last is { Until: > 0 }
                 && await state.Snapshots.ListAsync(pair, last.Until, 1, cancellation) is [var had]
             )
-                advice = $"for the last snapshot that has it, add: --at {had.Run}";
+                advice = $"this is its last state. For the last snapshot that has it, add: --at {had.Run}";
         }
         var message = $"{HumanFormat.Of(deleted, "file")} had been deleted in the source before";
         return [new Finding(Note, Severity.Info, request.Path, message, advice)];

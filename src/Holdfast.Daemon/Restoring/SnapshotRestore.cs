@@ -320,6 +320,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                 ),
                 .. await SnapshotFindings.OfSeriesAsync(saved.Tree, request, from.Facts, state, cancellation),
                 .. await SnapshotFindings.OfOtherHostsAsync(saved.Tree, request, from, state, cancellation),
+                .. await SnapshotFindings.OfSuccessorAsync(saved.Tree, request, from, state, cancellation),
                 .. await SnapshotFindings.OfUnreadableAsync(saved.Tree, request, from, cancellation),
                 .. extra.Findings(),
             ],

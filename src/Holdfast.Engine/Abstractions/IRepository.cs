@@ -66,6 +66,13 @@ public interface IRepository
     /// <summary>The other machines whose snapshots the state does not follow.</summary>
     ValueTask<IReadOnlyList<string>> ListOtherHostsAsync(IStateDb state, CancellationToken cancellation);
 
+    /// <summary>Which of those began to save the paths of a series after its last snapshot, as after a change of the host name.</summary>
+    ValueTask<(string Host, DateTimeOffset Since)?> FindSuccessorAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    );
+
     /// <summary>Whether snapshots were added or removed that the state does not know of.</summary>
     ValueTask<bool> HasNewsAsync(IStateDb state, CancellationToken cancellation);
 

@@ -8,7 +8,7 @@ public sealed record Predecessor(string? Host, long Files)
     /// <summary>The files that it had of each source of a list, by the directory of that, as far as they are known.</summary>
     public IReadOnlyDictionary<TreePath, long> Sources { get; init; } = new Dictionary<TreePath, long>();
 
-    /// <summary>Some files that restic has saved of the sources under other host names, if it has none under this one.</summary>
+    /// <summary>Some files that restic has saved of the sources under other host names, later than under this one.</summary>
     public IReadOnlyList<SavedInode> Samples { get; init; } = [];
 
     /// <summary>The host name under which restic has saved the very files that the source has; null for none.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
@@ -6,7 +7,7 @@ using Holdfast.Engine.Recording;
 namespace Holdfast.Engine.Running;
 
 /// <summary>Finds how the first run over a source would differ from what restic has saved of it.</summary>
-internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
+internal sealed partial class PredecessorFiles(IStateDb state, RunRequest request, IReadOnlyList<EarlierTree> trees)
 {
     private const int MaxNamed = 10;
 
@@ -174,6 +175,7 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
         // The directories above the current entry that restic has too, and whether they have the same entries as then.
         var parents = new Stack<(TreePath Path, bool IsUnchanged)>();
         var (top, bytes) = (default(TreePath?), 0L);
+        var marked = (Directory: default(TreePath?), Is: false);
         var pairs = SortedStreams.JoinAsync(
             request.Source!.ListAsync(listing, cancellation),
             rows,
@@ -191,12 +193,35 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
             else if (
                 before is null
                 && !(top is { } known && now.Path.IsIn(known))
-                && (ExistedThen(now) || !tree.Patterns.DecideFromRoot(now.Path, now.IsDirectory).Included)
+                && (
+                    ExistedThen(now)
+                    || await IsBesideMarkerAsync(now.Path)
+                    || !tree.Patterns.DecideFromRoot(now.Path, now.IsDirectory).Included
+                )
                 && !await IsInAnyAsync(now.Path, cancellation)
             )
                 (top, bytes) = (now.Path, 0);
             if (top is { } outer && now.Path.IsIn(outer) && now.Kind is EntryKind.File or EntryKind.Symlink)
                 yield return (outer, bytes += now.Size);
+        }
+
+        // What is saved by renaming looks new. Of a directory with a marker, restic saves just that.
+        async ValueTask<bool> IsBesideMarkerAsync(TreePath path)
+        {
+            if (marked.Directory != path.Parent && path.Parent.IsIn(tree.InJob))
+            {
+                var inside = await state
+                    .Baselines.ReadAsync(tree.Pair, Below(path.Parent.Rebase(tree.InJob, tree.InSeries)), cancellation)
+                    .Where(row => row is { GoneAt: 0, IsDirectory: false })
+                    .Take(2)
+                    .Select(row => row.Path.Rebase(tree.InSeries, tree.InJob))
+                    .ToListAsync(cancellation);
+                marked = (
+                    path.Parent,
+                    inside is [var only] && only.Parent == path.Parent && Marker().IsMatch(TreePath.Show(only.Name))
+                );
+            }
+            return marked.Directory == path.Parent && marked.Is;
         }
 
         bool ExistedThen(Entry entry) =>
@@ -221,6 +246,9 @@ internal sealed class PredecessorFiles(IStateDb state, RunRequest request, IRead
                         .AnyAsync(row => row.GoneAt == 0, token),
                 cancellation
             );
+
+    [GeneratedRegex(@"^CACHEDIR\.TAG$|^\..*(backup|restic)", RegexOptions.IgnoreCase)]
+    private static partial Regex Marker();
 
     private static Scope Below(TreePath path) => Scope.Of([new ScopeItem(path, true)]);
 

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 using Holdfast.Tests.Cli;
 
 namespace Holdfast.Tests.Adapters.Restic;
@@ -283,6 +285,74 @@ public sealed class MovingFromResticTests : IDisposable
         Assert.Equal(Stage.Tree($"theirs{Stage.Place("data")}"), Stage.Tree("ours"));
         Assert.Equal(3, Stage.Tree("ours").Length);
         Assert.All(files, file => Assert.Equal("content", Stage.Read($"data/{file}")));
+    }
+
+    [Fact]
+    public async Task A_first_run_asks_about_a_new_file_beside_a_marker()
+    {
+        Stage.Write("data/file", "content");
+        Stage.Write("data/private/.nobackup", "");
+        Stage.Write("data/other/.keep", "");
+        _repository.Create();
+        await _repository.ResticAsync(
+            "backup",
+            "--exclude-if-present",
+            ".nobackup",
+            "--time",
+            "2025-01-01 00:00:00",
+            Stage.Place("data")
+        );
+        Stage.Write("data/private/keys", "secret");
+        Stage.Write("data/other/new", "content");
+
+        await AskAsync("private/keys");
+    }
+
+    [Fact]
+    public async Task Snapshots_from_before_a_change_of_the_host_name_do_not_pass_for_the_last()
+    {
+        Stage.Write("data/file", "old");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2024-01-01 00:00:00", Stage.Place("data"));
+        Stage.Write("data/file", "newer");
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 00:00:00", "--host", "box", Stage.Place("data"));
+
+        var restored = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--at", "last", "--to", "./last");
+        await _repository.RunAsync("restore", "data:.", "--at", "2024-06-01", "--to", "./early");
+        var saved = await Stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.All([restored, saved], told => Assert.Contains("'snapshot-host: box'", told, StringComparison.Ordinal));
+        Assert.Equal(["file=old"], Stage.Tree("early"));
+    }
+
+    [Fact]
+    public async Task A_restore_says_whose_number_an_access_control_list_of_restic_has_here()
+    {
+        const int Nobody = 65534;
+        Stage.Write("data/file", "content");
+        AccessListEntry[] list =
+        [
+            new(AccessSubject.Owner, AccessKinds.Read, -1),
+            new(AccessSubject.User, AccessKinds.Read, Nobody),
+            new(AccessSubject.OwningGroup, AccessKinds.None, -1),
+            new(AccessSubject.Mask, AccessKinds.Read, -1),
+            new(AccessSubject.Others, AccessKinds.None, -1),
+        ];
+        Posix.SetAttribute(Posix.Join(Stage.Place("data/file"), default), Acl.Access, Acl.Encode(list));
+        _repository.Create();
+        await _repository.ResticAsync("backup", Stage.Place("data"));
+
+        var told = await _repository.RunAsync(
+            "restore",
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--to",
+            "./back"
+        );
+
+        Assert.Contains($"user {Nobody} is kept, which is nobody here", told, StringComparison.Ordinal);
     }
 
     private async Task<string> AskAboutCacheAsync()
