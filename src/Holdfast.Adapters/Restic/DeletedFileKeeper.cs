@@ -156,9 +156,14 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 )
             )
                 continue;
+            // Whoever restores that name wants the file or directory that had it last.
+            var (first, second) =
+                key == name || TakesName(node, nodes[name])
+                    ? (node, nodes.GetValueOrDefault(name))
+                    : (nodes[name], node);
+            (nodes[name], isChanged) = (first, true);
             if (key != name)
-                TreeFormat.Rename(node, key.Bytes);
-            (nodes[key], isChanged) = (node, true);
+                nodes[key] = TreeFormat.Rename(second!, key.Bytes);
         }
         return isChanged ? [.. nodes.Values] : null;
 
@@ -178,6 +183,10 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             }
         }
     }
+
+    private static bool TakesName(Node node, Node holder) =>
+        node.Type is NodeTypes.File or NodeTypes.Directory
+        && (holder.Type is not (NodeTypes.File or NodeTypes.Directory) || IsNewer(node, holder));
 
     private static bool IsLinkInPlaceOf(Node successor, Node node) =>
         (NodeRows.ToEntry(node)?.Kind, NodeRows.ToEntry(successor)?.Kind) is (EntryKind.File, EntryKind.Symlink);

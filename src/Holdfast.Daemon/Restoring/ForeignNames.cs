@@ -219,9 +219,9 @@ internal static class ForeignNames
             .SelectMany(copy => state.Snapshots.StatesOfAsync(copy.Pair, TreePath.Root, cancellation).Reverse())
             .Select(top => top.Row.Extra?.Names)
             .OfType<RecordedSource>()
-            .SelectMany(names => SourceList.StoresOf(names.List ?? path.Store).Zip(SourceList.StoresOf(names.Location)))
-            .Where(one => one.First == store && one.Second.StartsWith('/'))
-            .Select(one => TreePath.FromAbsolute(one.Second))
+            .SelectMany(names => names.Members.DefaultIfEmpty(new(path.Store, names.Location)))
+            .Where(one => one.Key == store && one.Value.StartsWith('/'))
+            .Select(one => TreePath.FromAbsolute(one.Value))
             // In a directory above or below, the same path is another file.
             .Where(directory => !directory.Overlaps(now))
             .Distinct()

@@ -96,9 +96,6 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
         {
             var theirs = new SavedTree(state, [new SavedPart(copy, null)]);
             var theirNames = await RecordedNames.ReadAsync(state, theirs, cancellation);
-            // The place of a source that has left its job goes with the last snapshot that had it.
-            if (copy.HasDeletedFiles)
-                theirNames.AssumePlaces(Own.Tops);
             var scope = Scope.Of([
                 .. names.PlacesBelow(path).SelectMany(theirNames.PartsOf).Select(one => new ScopeItem(one, true)),
             ]);

@@ -142,13 +142,6 @@ internal sealed class RecordedNames
         }
     }
 
-    /// <summary>Takes each directory for the source of its name, unless the place of that is recorded. A guess.</summary>
-    public void AssumePlaces(IEnumerable<TreePath> directories)
-    {
-        foreach (var location in directories.Where(_ => _places.Count > 0).Select(one => $"/{one.Utf8}"))
-            _places.TryAdd(ConfigInit.SourceNameOf(location), location);
-    }
-
     /// <summary>Forgets a name, because its account got the number after the files did.</summary>
     public void Forget(string name)
     {
@@ -382,6 +375,8 @@ internal sealed class RecordedNames
             _places.Clear();
         else if (names.Count == locations.Count)
         {
+            foreach (var (name, location) in top.Left)
+                _places[name] = location;
             foreach (var (name, location) in names.Zip(locations))
                 _places[name] = location;
         }

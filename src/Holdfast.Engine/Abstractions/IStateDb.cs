@@ -176,6 +176,9 @@ public sealed record KnownMount(TreePath Path, string FileSystem)
 
     /// <summary>Ends the id of a mount that comes and goes in normal operation, and takes no stored data with it.</summary>
     public const string Transient = " transient";
+
+    /// <summary>The id of the directory that a source has in a list. The identity of its store is checked by itself.</summary>
+    public const string Store = "store";
 }
 
 /// <summary>A change of a baseline row.</summary>

@@ -67,6 +67,9 @@ public sealed record PlanFacts
     /// <summary>For the first run to a repository, the machine that had a job of this name there, and its files.</summary>
     public Predecessor? Predecessor { get; init; }
 
+    /// <summary>The source of a backup, and the others of the list that it takes the place of.</summary>
+    public (string Source, IReadOnlyList<string> Others)? Dropped { get; init; }
+
     /// <summary>The number of files and links that the plan puts into a top-level directory.</summary>
     public Func<TreePath, long> AddedTo { get; init; } = _ => 0;
 
@@ -137,6 +140,7 @@ public static class PlanGuard
             refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.Predecessor?.LeftOut is [_, ..] leftOut) refusals.Add(LeftOutByRestic(leftOut));
         if (plan.Predecessor?.FormerName is { } former) refusals.Add(SavedUnder(former));
+        if (plan.Dropped is (var single, [_, ..] others)) refusals.Add(Dropped(single, others));
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
             refusals.Add(new Refusal(RunReasons.MaxDelete, Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
         else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal(RunReasons.MaxDelete, bytes, true) { Doubts = new Doubts { Removals = true } });
@@ -304,10 +308,18 @@ public static class PlanGuard
         return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
     }
 
+    // A single source has the top of the tree, so nothing tells its directories from those of the others.
+    private static Refusal Dropped(string source, IReadOnlyList<string> others)
+    {
+        var message = $"the files of {source} would move to the top of the backup, where the kept copies of {string.Join(", ", others)} would count as its deleted files. "
+            + $"Nothing was changed. To keep them apart, write 'from: [{source}]' with brackets";
+        return new Refusal(RunReasons.DroppedSource, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
     private static Refusal SavedUnder(string host)
     {
         var message = $"restic has saved these very files under the host name {host}, so this run would neither continue its history nor notice what it has left out. "
-            + $"Nothing was changed. Add 'snapshot-host: {host}' to the store, or --host to 'holdfast backup'; if this machine is a clone of that one, approve the run";
+            + $"Nothing was changed. Add 'snapshot-host: {host}' to the store; if this machine is a clone of that one, approve the run";
         return new Refusal(RunReasons.LeftOutByRestic, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

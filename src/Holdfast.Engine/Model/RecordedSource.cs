@@ -30,6 +30,13 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
     /// <summary>The name of a list of sources, in the order of <see cref="Location"/>; null for a single one.</summary>
     public string? List { get; init; }
 
+    /// <summary>The locations of the sources that have left the list, by their names. Their deleted files keep those.</summary>
+    public ImmutableDictionary<string, string> Left { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>The locations of the sources of a list by their names; none for a single one.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Members =>
+        SourceList.StoresOf(List).Zip(SourceList.StoresOf(Location), KeyValuePair.Create);
+
     /// <summary>The directories above the source, by their paths, unless they are root's and open to all.</summary>
     public ImmutableDictionary<string, FilePermissions> Above { get; init; } =
         ImmutableDictionary<string, FilePermissions>.Empty;
@@ -69,6 +76,7 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         other is not null
         && Location == other.Location
         && List == other.List
+        && AreEqual(Left, other.Left)
         && AreEqual(Names, other.Names)
         && AreEqual(Former, other.Former)
         && AreEqual(Inherited, other.Inherited)

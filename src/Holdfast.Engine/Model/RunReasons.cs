@@ -90,6 +90,9 @@ public enum RunReasons
 
     /// <summary>The first run to a repository would save files that restic has left out.</summary>
     LeftOutByRestic = 1 << 26,
+
+    /// <summary>A list has become a single source, whose files would move beside those of the others.</summary>
+    DroppedSource = 1 << 27,
 }
 
 /// <summary>The names of reasons in messages and JSON. A name never changes.</summary>
@@ -125,6 +128,7 @@ public static class RunReasonNames
         "unfinished-restore",
         "not-restored",
         "left-out-by-restic",
+        "dropped-source",
     ];
 
     /// <summary>The name of each reason.</summary>

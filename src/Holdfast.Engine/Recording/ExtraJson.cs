@@ -61,13 +61,8 @@ public static class ExtraJson
                 WriteAccounts(writer, Reused, names.Reused);
             if (!names.Above.IsEmpty)
                 WriteAbove(writer, names.Above);
-            if (!names.Targets.IsEmpty)
-            {
-                writer.WriteStartObject("targets"u8);
-                foreach (var (location, target) in names.Targets.OrderBy(one => one.Key, StringComparer.Ordinal))
-                    writer.WriteString(location, target);
-                writer.WriteEndObject();
-            }
+            WriteLocations(writer, "targets"u8, names.Targets);
+            WriteLocations(writer, "left"u8, names.Left);
             WriteTexts(writer, "skipped"u8, names.Skipped);
             WriteTexts(writer, "settings"u8, names.Settings);
             WriteTexts(writer, "moves"u8, [.. names.Moves.Select(TextOf)]);
@@ -75,6 +70,20 @@ public static class ExtraJson
         }
         if (extra.Selection is { } selection)
             WriteSelection(writer, selection);
+        writer.WriteEndObject();
+    }
+
+    private static void WriteLocations(
+        Utf8JsonWriter writer,
+        ReadOnlySpan<byte> name,
+        ImmutableDictionary<string, string> locations
+    )
+    {
+        if (locations.IsEmpty)
+            return;
+        writer.WriteStartObject(name);
+        foreach (var (key, location) in locations.OrderBy(one => one.Key, StringComparer.Ordinal))
+            writer.WriteString(key, location);
         writer.WriteEndObject();
     }
 
@@ -265,6 +274,7 @@ public static class ExtraJson
         var (location, names) = ("", ImmutableDictionary.CreateBuilder<AccountId, string>());
         var (above, list) = (ImmutableDictionary<string, FilePermissions>.Empty, default(string));
         var targets = ImmutableDictionary.CreateBuilder<string, string>();
+        var left = ImmutableDictionary.CreateBuilder<string, string>();
         var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
         var (former, inherited, reused) = (
             ImmutableDictionary.CreateBuilder<AccountId, string>(),
@@ -291,11 +301,12 @@ public static class ExtraJson
                 above = ReadAbove(ref reader);
                 continue;
             }
-            if (reader.ValueTextEquals("targets"u8))
+            if (reader.ValueTextEquals("targets"u8) || reader.ValueTextEquals("left"u8))
             {
+                var locations = reader.ValueTextEquals("left"u8) ? left : targets;
                 ReadStart(ref reader);
                 while (ReadProperty(ref reader))
-                    targets[reader.GetString()!] = ReadString(ref reader);
+                    locations[reader.GetString()!] = ReadString(ref reader);
                 continue;
             }
             if (reader.ValueTextEquals("skipped"u8))
@@ -341,6 +352,7 @@ public static class ExtraJson
             List = list,
             Above = above,
             Targets = targets.ToImmutable(),
+            Left = left.ToImmutable(),
             Skipped = skipped.ToImmutable(),
             Settings = [.. settings],
             Moves = [.. moves],

@@ -97,6 +97,30 @@ public sealed class TopRecorder
             ? [.. SourceMove.Added(known, known with { Location = source.Location, List = source.Name })]
             : [];
 
+    /// <summary>The sources of a recorded list whose files are not those of the single source that takes its place.</summary>
+    public static async ValueTask<List<string>> FindDroppedAsync(
+        IStateDb state,
+        SyncPair pair,
+        IStore source,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            SourceList.Is(source.Facts.Name)
+            || await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
+                is not { Extra.Names: { List: not null } known }
+        )
+            return [];
+        return
+        [
+            .. from was in known.Left.SetItems(known.Members)
+            where was.Key != source.Facts.Name && was.Value != source.Facts.Location
+            where !SourceMove.IsInside(was.Value, source.Facts.Location)
+            orderby was.Key
+            select was.Key,
+        ];
+    }
+
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>
     /// <param name="announced">Rows that follow, and may be recorded by the recovery after a crash.</param>
@@ -183,8 +207,15 @@ public sealed class TopRecorder
             return now;
         var at = Began.ToUnixTimeSeconds();
         var nested = await FindNestedAsync(_state, _pair, _source, known, at, cancellation);
+        // A source that has only got another name has moved.
+        var left = known
+            .Left.SetItems(known.Members)
+            .Where(was =>
+                now.List is not null && !now.Members.Any(one => one.Key == was.Key || one.Value == was.Value)
+            );
         return now with
         {
+            Left = left.ToImmutableDictionary(),
             Moves =
             [
                 .. known.Moves,

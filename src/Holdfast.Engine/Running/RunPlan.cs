@@ -189,6 +189,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             DestinationEntries = EntriesOf(counts.DestinationEntries, kept),
             KeepsVersions = request.KeepsVersions,
             Predecessor = _predecessor,
+            Dropped = request is { KeepsVersions: true, IsReadOnly: false, Source: { } single } && pair is not null
+                ? (single.Facts.Name, await TopRecorder.FindDroppedAsync(state, pair, single, cancellation)) : null,
             AddedTo = _stored.TopLevels.AddedTo,
             NewerInDestination = MayMeetOthers && pending.Replaces > 0
                 ? await PendingAsync(cancellation).Where(ReplacesNewer).Select(one => one.Path).Take(MaxNamed).ToListAsync(cancellation) : [],

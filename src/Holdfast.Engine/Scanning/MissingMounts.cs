@@ -69,8 +69,9 @@ public static class MissingMounts
         var idOfSources = former is null ? null : await mounts.FileSystemAtAsync(former.Value, cancellation);
         foreach (var known in recorded)
         {
-            // Another source has its files now.
-            if (nested.Any(move => move.From == known.Path))
+            // Another source has its files now, or it has become the only one.
+            if (nested.Any(move => move.From == known.Path)
+                || (joined is null && known.FileSystem == KnownMount.Store && known.Path == TreePath.From(source.Facts.Name)))
             {
                 changes.Ended.Add(known.Path);
                 continue;

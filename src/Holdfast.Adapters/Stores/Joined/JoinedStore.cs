@@ -18,9 +18,6 @@ internal sealed class JoinedStore
         IFormatCheckingStore,
         IFreezingStore
 {
-    // The identity of each store is checked by itself, so its mount point needs none.
-    private const string MountId = "store";
-
     private static readonly Entry Top = new()
     {
         Path = TreePath.Root,
@@ -199,7 +196,7 @@ internal sealed class JoinedStore
 
     public async ValueTask<string?> FileSystemAtAsync(TreePath path, CancellationToken cancellation) =>
         Find(path) is not { } member ? null
-        : path == member.Directory ? MountId
+        : path == member.Directory ? KnownMount.Store
         : member.Store?.GetCapability<IMountStore>() is not { } mounts ? null
         : await CallAsync(path, _ => mounts.FileSystemAtAsync(SourceList.Within(path), cancellation));
 

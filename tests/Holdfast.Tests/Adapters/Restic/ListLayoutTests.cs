@@ -200,6 +200,27 @@ public sealed class ListLayoutTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_that_becomes_a_single_source_waits_until_that_is_approved()
+    {
+        Configure("two");
+        Stage.Write("data/f", "1");
+        Stage.Write("two/g", "saved");
+        await Stage.DayAsync();
+        Configure("two", from: "data");
+
+        var told = await Stage.RunAsync(ExitCode.Refused, "run");
+        var again = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "run", "--json"))[0];
+
+        Assert.Contains("write 'from: [data]' with brackets", told, StringComparison.Ordinal);
+        Assert.Equal(["data/f=1", "two/g=saved"], await _repository.RestoreAsync("--at", "last"));
+        await _repository.RunAsync("approve", again.GetProperty("id").GetString()!);
+        var next = await Stage.RunAsync(ExitCode.Failed, "run");
+        Assert.Contains("two: mount missing", next, StringComparison.Ordinal);
+        Assert.DoesNotContain("data: mount missing", next, StringComparison.Ordinal);
+        Assert.Equal(["f=1", "two/g=saved"], await _repository.RestoreAsync());
+    }
+
+    [Fact]
     public async Task An_early_snapshot_of_restic_does_not_pass_for_a_source_that_has_left_the_job()
     {
         Configure("two", "keep: { last: 1 }");
@@ -211,12 +232,18 @@ public sealed class ListLayoutTests : IDisposable
         await DropSecondAsync();
         await ExpireAsync();
 
-        var told = await Stage.RunAsync(
-            ExitCode.Failed,
-            ["restore", Stage.Place("two"), "--backup", "./one", "--password-file", "password", "--to", "./back"]
+        await _repository.RunAsync(
+            "restore",
+            Stage.Place("two"),
+            "--backup",
+            "./one",
+            "--password-file",
+            "password",
+            "--to",
+            "./back"
         );
 
-        Assert.Contains("has saved later files of it", told, StringComparison.Ordinal);
+        Assert.Equal(["two/g=early", "two/h=late"], Stage.Tree("back"));
     }
 
     [Fact]
