@@ -108,6 +108,8 @@ public sealed class DiskTests : IDisposable
 
         Assert.Equal("", Shell.Try("diff -r --exclude=.holdfast \"$1\" \"$2\"", Source, disk.Path).Output);
         Assert.False(Directory.Exists(Path.Combine(disk.Path, ".holdfast/tmp/probe-1")));
+        Shell.Run("cd \"$1\"; ln -sf elsewhere '10:30/what?'", Source);
+        Assert.Equal("", Run("run", "backup"));
         Assert.Equal("", Run("verify", "--read"));
     }
 

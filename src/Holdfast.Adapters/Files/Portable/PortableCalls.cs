@@ -197,7 +197,9 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
         byte[] portable = [.. above, .. PortableNames.EncodePath(name)], plain = [.. above, .. name];
         if (plain.SequenceEqual(portable) || !PortableNames.Decode(name, out _).SequenceEqual(name)) return portable;
         var stored = cases.Resolve(directory, portable);
-        return !Exists(directory, stored) && !HasLink(directory, stored) && cases.IsStored(directory, cases.Resolve(directory, plain)) ? plain : portable;
+        if (Exists(directory, stored) || HasLink(directory, stored)) return portable;
+        var original = cases.Resolve(directory, plain);
+        return cases.IsStored(directory, original) || cases.IsStored(directory, LinkOf(original)) ? plain : portable;
     }
 
     private int RemoveSuperseded(int directory, ReadOnlySpan<byte> path) =>
