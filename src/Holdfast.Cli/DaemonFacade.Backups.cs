@@ -59,7 +59,9 @@ internal sealed partial class DaemonFacade
                 StoreLocation.WithoutSecrets(backup.Location),
                 .. backup.Keys.SelectMany(key => new[] { "--key", key }),
                 .. backup.PassphraseFile is { } file ? ["--passphrase-file", file] : Array.Empty<string>(),
-                .. backup.PasswordFile is { } password ? ["--password-file", password] : Array.Empty<string>(),
+                .. backup.PasswordFile is { } password and not StoreLocation.PasswordVariable
+                    ? ["--password-file", password]
+                    : Array.Empty<string>(),
                 .. backup.Host is { } host ? ["--host", host] : Array.Empty<string>(),
             ];
             var options = new Dictionary<string, string>(request.Options)
@@ -79,24 +81,28 @@ internal sealed partial class DaemonFacade
         }
     }
 
-    // The variable may be set in every shell, so it counts only for a repository.
+    // The variables may be set in every shell, so they count only for a repository.
     private async Task<string?> FindResticPasswordAsync(
         BackupChoice backup,
         ConfigSources sources,
         CancellationToken cancellation
     )
     {
-        if (context.Variable("RESTIC_PASSWORD_FILE") is not { Length: > 0 } file)
+        var password =
+            context.Variable("RESTIC_PASSWORD_FILE") is { Length: > 0 } file ? context.FullPath(file)
+            : context.Variable("RESTIC_PASSWORD") is { Length: > 0 } ? StoreLocation.PasswordVariable
+            : null;
+        if (password is null)
             return null;
         if (StoreLocation.Fields(backup.Location).Contains(("kind", "rest")))
-            return context.FullPath(file);
+            return password;
         using var scratch = ScratchDirectory.Make();
         var plain = StoreLocation.Load(backup.Location, StoreLocation.Backup, sources, [], null);
         await using var process = OpenTemporary(plain, scratch);
         try
         {
             await using var store = await process.Services.OpenAsync(StoreLocation.Backup, false, cancellation);
-            return await UnopenedRepository.IsAsync(store, cancellation) ? context.FullPath(file) : null;
+            return await UnopenedRepository.IsAsync(store, cancellation) ? password : null;
         }
         // The command meets the same error, and reports it.
         catch (StoreException)

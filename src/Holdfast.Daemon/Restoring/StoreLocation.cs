@@ -21,6 +21,9 @@ internal static class StoreLocation
         ("ca-file", "RESTIC_CACERT"),
     ];
 
+    /// <summary>Stands in place of a password file for the variable in which restic takes the password itself.</summary>
+    public const string PasswordVariable = "env:RESTIC_PASSWORD";
+
     /// <summary>A configuration that has only this store.</summary>
     /// <param name="location">An absolute path, or a URL.</param>
     /// <param name="name">The name that the store gets.</param>
@@ -54,7 +57,9 @@ internal static class StoreLocation
         given.AddRange(LoginOfShell(given, sources.Environment, variable => $"env:{variable}"));
         var fields = given.ConvertAll(field => $"{field.Name}: {YamlText.Scalar(field.Value)}");
         if (password is not null)
-            fields.AddRange(StoreProtection.RepositoryFieldsOf($"file:{password}"));
+            fields.AddRange(
+                StoreProtection.RepositoryFieldsOf(password == PasswordVariable ? password : $"file:{password}")
+            );
         if (keys.Count > 0)
         {
             var secret = passphrase is null ? "" : $", passphrase: {Reference(passphrase)}";

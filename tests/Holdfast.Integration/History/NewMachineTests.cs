@@ -187,6 +187,21 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task The_password_in_the_variable_of_restic_opens_its_repository()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/restic"), "needs restic");
+        const string Script = """
+            set -e; export RESTIC_PASSWORD='ends in a space ' RESTIC_REPOSITORY=copy
+            echo pay > lab/pay; restic -q init; restic -q --no-cache backup "$PWD/lab"; rm -r lab
+            "$1" restore --backup ./copy --in-place
+            """;
+
+        (await _lab.StartAsync("sh", ["-c", Script, "-", CliFixture.Executable])).Ended(0);
+
+        Assert.Equal("pay\n", File.ReadAllText(_lab.Source("pay")));
+    }
+
+    [Fact]
     public async Task A_forced_restore_of_etc_names_the_users_and_disks_that_it_replaces()
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, for a mount namespace");
