@@ -24,6 +24,9 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
     /// <summary>Whether those of other machines count.</summary>
     public bool IsOfAnyHost { get; init; }
 
+    /// <summary>The present, if it is known. A snapshot with a later date must not hide the last one before it.</summary>
+    public DateTimeOffset? Now { get; init; }
+
     private RecordedCopy Own => tree.Parts[0].Copy;
 
     /// <summary>The last one with changes, or else the last one; null if there is none.</summary>
@@ -45,9 +48,14 @@ internal sealed class LaterSnapshots(IStateDb state, SavedTree tree, TreePath pa
         if (foreign.Count == 0)
             return null;
         var later = new List<SavedPart>();
-        foreach (var copy in foreign)
+        Moment[] moments = Now is { } now && now < moment.Time ? [moment, new Moment(now)] : [moment];
+        foreach (var (copy, wanted) in foreign.SelectMany(_ => moments, (copy, wanted) => (copy, wanted)))
         {
-            if (await moment.FindAsync(records, copy.Pair, cancellation) is { } found && found.Snapshot.Time > time)
+            if (
+                await wanted.FindAsync(records, copy.Pair, cancellation) is { } found
+                && found.Snapshot.Time > time
+                && !later.Exists(one => one.Copy == copy && one.Found!.Snapshot.Number == found.Snapshot.Number)
+            )
                 later.Add(new SavedPart(copy, found));
         }
         var names = await RecordedNames.ReadAsync(state, tree, cancellation);

@@ -110,6 +110,7 @@ internal static class SnapshotFindings
         RestoreRequest request,
         StoreFacts store,
         IStateDb state,
+        DateTimeOffset now,
         CancellationToken cancellation
     )
     {
@@ -136,6 +137,7 @@ internal static class SnapshotFindings
             ? await new LaterSnapshots(state, tree, request.Path, since)
             {
                 IsOfAnyHost = hasEnded || (request.IsOfBackup && Series.IsOfJob(job)),
+                Now = now,
             }.FindAsync(state, then.Select(one => one.Copy), moment, cancellation)
             : null;
         if (newer is not null && (newer.HasChanges || !Series.HasDeletedFiles(job)))

@@ -318,7 +318,14 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     result.Run.Tally.Creates + result.Run.Tally.Replaces > 0 ? past.PartlyListed : [],
                     request.Origin
                 ),
-                .. await SnapshotFindings.OfSeriesAsync(saved.Tree, request, from.Facts, state, cancellation),
+                .. await SnapshotFindings.OfSeriesAsync(
+                    saved.Tree,
+                    request,
+                    from.Facts,
+                    state,
+                    time.GetUtcNow(),
+                    cancellation
+                ),
                 .. await SnapshotFindings.OfOtherHostsAsync(saved.Tree, request, from, state, cancellation),
                 .. await SnapshotFindings.OfSuccessorAsync(saved.Tree, request, from, state, cancellation),
                 .. await SnapshotFindings.OfUnreadableAsync(saved.Tree, request, from, cancellation),

@@ -142,6 +142,12 @@ internal static class BackupCall
                         + string.Join(", ", parts.Select(part => $"/{part}").Order(StringComparer.Ordinal))
                 );
         }
+        // The name that another series has for the path is that of other files in this one.
+        if (isRestore && chosen.IsSeries && moment?.Snapshot?.Job is { } named && named != chosen.Pair.Job)
+            throw new RestoreException(
+                $"{given} is not in snapshot {wanted}, or only in part: that is of '{named}'. "
+                    + "Name a path that it has, or choose another one with 'holdfast snapshots'"
+            );
         var name = saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : "");
         var options = new Dictionary<string, string>(call.Request.Options);
         // A directory inside a source goes into the target, also from a snapshot that restic made of just that one.

@@ -164,7 +164,7 @@ internal static class RestoreHandler
             await call.Sink.OutputAsync($"The last snapshot of this backup is of {found.Snapshot.Time:yyyy-MM-dd HH:mm:ss zzz}", cancellation);
         if (text is null && request is { IsExact: false, Path.IsRoot: true }
             && await (catalogs?.State ?? call.Services.State).Baselines.GoneAsync(found.Copy.Pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
-            await call.Sink.OutputAsync($"The backup also has {HumanFormat.Of(gone.Files, "file")} that had been deleted in the source. To restore those too, add: --everything", cancellation);
+            await call.Sink.OutputAsync($"The backup also has {HumanFormat.Of(gone.Files, "file")} that {(found.Copy.IsOfOtherProgram ? "its last snapshot lacks" : "had been deleted in the source")}. To restore those too, add: --everything", cancellation);
         // The copies of a source are tried in their usual order, unless a snapshot of one of them was named.
         var isLatest = text is null or SnapshotNames.Last;
         var isNamed = found.Copy.Destination != store && !isLatest;

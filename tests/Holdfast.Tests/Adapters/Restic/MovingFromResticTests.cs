@@ -355,6 +355,60 @@ public sealed class MovingFromResticTests : IDisposable
         Assert.Contains($"user {Nobody} is kept, which is nobody here", told, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("two", "data/file")]
+    [InlineData("two", "data")]
+    [InlineData("data/inner", "data")]
+    public async Task A_named_snapshot_of_another_directory_does_not_stand_in_for_a_path(string saved, string wanted)
+    {
+        foreach (var directory in new[] { "data", "data/inner", "two" })
+            Stage.Write($"{directory}/file", directory);
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2025-01-01 00:00:00", Stage.Place("data"));
+        await _repository.ResticAsync("backup", "--time", "2025-02-01 00:00:00", Stage.Place(saved));
+        var id = (await _repository.ListByResticAsync())[1].GetProperty("short_id").GetString()!;
+        Stage.Variables["RESTIC_PASSWORD_FILE"] = "password";
+
+        var told = await Stage.RunAsync(
+            ExitCode.Usage,
+            "restore",
+            "--backup",
+            "./one",
+            Stage.Place(wanted),
+            "--at",
+            id,
+            "--to",
+            "./back"
+        );
+
+        Assert.Contains($"that is of 'restic:{Stage.Place(saved)}'", told, StringComparison.Ordinal);
+        Assert.Empty(Stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_the_future_does_not_hide_newer_files_of_restic()
+    {
+        Stage.Write("data/file", "oldest");
+        _repository.Create();
+        await _repository.ResticAsync("backup", "--time", "2099-01-01 00:00:00", Stage.Place("data"));
+        // The change time of the first file must be before the run.
+        Stage.Time.Advance(TimeSpan.FromHours(1));
+        await Stage.DayAsync();
+        Stage.Write("data/file", "the newest");
+        await _repository.ResticAsync(
+            "backup",
+            "--time",
+            $"{Stage.Time.GetUtcNow().AddHours(-1).LocalDateTime:yyyy-MM-dd HH:mm:ss}",
+            Stage.Place("data")
+        );
+        Stage.Variables["RESTIC_PASSWORD_FILE"] = "password";
+
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "--backup", "./one", "--to", "./back");
+
+        Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+        Assert.DoesNotContain("--at 2099", told, StringComparison.Ordinal);
+    }
+
     private async Task<string> AskAboutCacheAsync()
     {
         Stage.Write("data/file", "content");
