@@ -158,9 +158,10 @@ public sealed class EarlierHistoryTests : IDisposable
         await BackUpAsync("2025-01-01", "data");
         Stage.Write("data/f", "october");
         await _repository.ResticAsync("backup", "--time", "2025-10-01 00:00:00", "--host", "old", Stage.Place("data"));
-        await _repository.RunAsync("run", "backup");
+        var asked = BackupFixture.Rows((await Stage.TryAsync("run", "--json")).Told)[0];
+        await _repository.RunAsync("approve", asked.GetProperty("id").GetString()!);
 
-        var told = await _repository.RunAsync("restore", "data:.", "--at", "2025-11-01", "--to", "./back");
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--at", "2025-11-01", "--to", "./back");
 
         Assert.Equal(["f=january"], Stage.Tree("back"));
         Assert.Contains("not searched: old", told, StringComparison.Ordinal);

@@ -74,7 +74,7 @@ public sealed class RepositoryHistoryTests : IDisposable
 
         await Stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./all");
 
-        Assert.Equal(["kept=day 6", "notes/a=in the directory", "notes~=the file"], Stage.Tree("all"));
+        Assert.Equal(["kept=day 6", "notes=the file", "notes~/a=in the directory"], Stage.Tree("all"));
     }
 
     [Theory]
