@@ -156,7 +156,7 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 )
             )
                 continue;
-            // Whoever restores that name wants the file or directory that had it last.
+            // The newest file or directory keeps the name, so a restore by path returns it.
             var (first, second) =
                 key == name || TakesName(node, nodes[name])
                     ? (node, nodes.GetValueOrDefault(name))

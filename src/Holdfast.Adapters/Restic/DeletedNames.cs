@@ -15,7 +15,7 @@ internal sealed class DeletedNames(BlobReader reader, IStateDb state, SyncPair p
     private HashSet<(ulong Inode, ContentKey Key)>? _added;
     private (long Time, Node Old, Node? Next, IReadOnlyList<SourceMove> Moves) _step;
 
-    /// <summary>Goes on to another snapshot.</summary>
+    /// <summary>Sets the snapshot that the next calls are about.</summary>
     /// <param name="time">Its time.</param>
     /// <param name="old">Its top.</param>
     /// <param name="next">That of its successor; null if all its entries were deleted.</param>
@@ -23,7 +23,7 @@ internal sealed class DeletedNames(BlobReader reader, IStateDb state, SyncPair p
     public void Begin(DateTimeOffset time, Node old, Node? next, IReadOnlyList<SourceMove> moves) =>
         (_step, _renamed, _added) = ((time.ToUnixTimeSeconds(), old, next, moves), null, null);
 
-    /// <summary>Whether two entries are no versions of each other: directories, files, and all others differ so.</summary>
+    /// <summary>Whether two entries are of different kinds: directory, regular file, or anything else.</summary>
     public static bool DifferInKind(Node left, Node right) =>
         left.IsDirectory != right.IsDirectory || (left.Type == NodeTypes.File) != (right.Type == NodeTypes.File);
 

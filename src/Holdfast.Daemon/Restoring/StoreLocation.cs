@@ -21,7 +21,7 @@ internal static class StoreLocation
         ("ca-file", "RESTIC_CACERT"),
     ];
 
-    /// <summary>Stands in place of a password file for the variable in which restic takes the password itself.</summary>
+    /// <summary>Pass this instead of a password file to read the password from restic's variable.</summary>
     public const string PasswordVariable = "env:RESTIC_PASSWORD";
 
     /// <summary>A configuration that has only this store.</summary>

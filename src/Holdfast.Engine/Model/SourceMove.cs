@@ -83,6 +83,6 @@ public readonly record struct SourceMove(TreePath From, TreePath To, long At)
 
     private static IEnumerable<(TreePath Top, string Location)> TopsOf(RecordedSource source) =>
         SourceList.Is(source.Location)
-            ? SourceList.StoresOf(source.List).Select(TreePath.From).Zip(SourceList.StoresOf(source.Location))
+            ? source.Members.Select(one => (TreePath.From(one.Key), one.Value))
             : [(TreePath.Root, source.Location)];
 }

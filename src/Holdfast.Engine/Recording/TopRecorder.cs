@@ -65,12 +65,7 @@ public sealed class TopRecorder
         IStateDb state,
         SyncPair pair,
         CancellationToken cancellation
-    ) =>
-        (await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation))
-            ?.Extra
-            ?.Names
-            ?.Moves
-        ?? [];
+    ) => (await ReadAsync(state, pair, cancellation))?.Moves ?? [];
 
     /// <summary>The sources of the record that have since given way to one above or below them.</summary>
     public static async ValueTask<List<SourceMove>> FindNestedAsync(
@@ -79,9 +74,7 @@ public sealed class TopRecorder
         IStore? source,
         CancellationToken cancellation
     ) =>
-        source is not null
-        && await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
-            is { Extra.Names: { } known }
+        source is not null && await ReadAsync(state, pair, cancellation) is { } known
             ? await FindNestedAsync(state, pair, source, known, 0, cancellation)
             : [];
 
@@ -92,8 +85,7 @@ public sealed class TopRecorder
         StoreFacts source,
         CancellationToken cancellation
     ) =>
-        await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
-            is { Extra.Names: { } known }
+        await ReadAsync(state, pair, cancellation) is { } known
             ? [.. SourceMove.Added(known, known with { Location = source.Location, List = source.Name })]
             : [];
 
@@ -107,8 +99,7 @@ public sealed class TopRecorder
     {
         if (
             SourceList.Is(source.Facts.Name)
-            || await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation)
-                is not { Extra.Names: { List: not null } known }
+            || await ReadAsync(state, pair, cancellation) is not { List: not null } known
         )
             return [];
         return
@@ -190,6 +181,12 @@ public sealed class TopRecorder
         var extra = top.Extra with { Names = now, Selection = _selection };
         return extra.Equals(top.Extra) ? null : new BaselineChange(TreePath.Root, true, top with { Extra = extra });
     }
+
+    private static async ValueTask<RecordedSource?> ReadAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    ) => (await state.Baselines.ReadAsync(pair, Top, cancellation).FirstOrDefaultAsync(cancellation))?.Extra?.Names;
 
     private async ValueTask<RecordedSource> DescribeAsync(RecordedSource? known, CancellationToken cancellation)
     {
